@@ -21,7 +21,7 @@ test.each(
     ],
     2,
   ),
-)("The defect %s shows in an order of %s", async (name, operations) => {
+)("the seeded bug %s breaks linearizability in some interleaving of %s", async (name, operations) => {
   const { planted, base } = bugs.find((bug) => bug.name === name) as Bug;
   const row = await searchRow(
     { systems: [planted], invariants: bugInvariants },
@@ -38,25 +38,22 @@ test.each(
     policyNames.filter((name) => name !== "multi-paxos" && name !== "chain"),
     3,
   ),
-)("Under %s, nodes with the same memory act alike, and keep their promises", async (policy) => {
+)("%s keeps its guarantees in every interleaving of a set, a get and a crash", async (policy) => {
   const row = await searchRow({ systems, invariants }, policy, "set, get; n1 crashes");
   expect(row.soFar()).toMatchObject({ isComplete: true, unmade: 0 });
   expect([...row.broken.values()].filter(({ reason }) => reason === null)).toEqual([]);
 });
 
-test.runIf(isFull)(
-  "The command runs the rows that it is given, and more orders of them if it is to be exact",
-  async () => {
-    const args = ["orders", "--row", " set ;n1 crashes", "--row", "set", "--reports", emptyFolder()];
-    const [merged, exact] = await Promise.all([cli(args), cli([...args, "--exact"])]);
-    expect(merged.code).toBe(0);
-    expect(merged.stdout).toMatch(/^set; n1 crashes +4 {2}all$/m);
-    expect(merged.stdout).toContain("All orders of all 2 rows have run: 5 orders");
-    expect(exact.stdout).toMatch(/^set +24 {2}all$/m);
-  },
-);
+test.runIf(isFull)("orders runs the rows given by --row, and more interleavings with --exact", async () => {
+  const args = ["orders", "--row", " set ;n1 crashes", "--row", "set", "--reports", emptyFolder()];
+  const [merged, exact] = await Promise.all([cli(args), cli([...args, "--exact"])]);
+  expect(merged.code).toBe(0);
+  expect(merged.stdout).toMatch(/^set; n1 crashes +4 {2}all$/m);
+  expect(merged.stdout).toContain("All orders of all 2 rows have run: 5 orders");
+  expect(exact.stdout).toMatch(/^set +24 {2}all$/m);
+});
 
-test("The command says what it has not finished, and how it was limited", async () => {
+test("orders marks an unfinished row as partial and names the limits that applied", async () => {
   const args = ["orders", "--row", "set, set, set, set", "--at-once", "3", "--time-budget", "1s"];
   const { code, stdout } = await cli([...args, "--reports", emptyFolder()]);
   expect(code).toBe(0);
@@ -64,13 +61,13 @@ test("The command says what it has not finished, and how it was limited", async 
   expect(stdout).toContain("with at most 3 operations at once; a longer --time-budget gets further");
 });
 
-test("The command refuses a row that it does not have", async () => {
+test("orders rejects a --row with an unknown operation", async () => {
   const { code, stderr } = await cli(["orders", "--row", "get, put"]);
   expect(code).toBe(2);
   expect(stderr).toContain('no row is called "get, put"; name 1 to 4 of delete, get, set');
 });
 
-test.runIf(isFull)("Shards share the rows", async () => {
+test.runIf(isFull)("two shards of orders together run every row exactly once", async () => {
   const rowsIn = async (...args: string[]): Promise<string[]> => {
     const { stdout } = await cli(["orders", "--operations", "1", "--reports", emptyFolder(), ...args]);
     return stdout.split("\n").filter((line) => line.endsWith("all"));
@@ -113,21 +110,24 @@ test.each([
   ["what follows a timer", "await clock.sleep(1)", 0, /went on after a timer or a lookup/],
   ["a busy machine", "machine.keepBusy(50)", 0, /^read +\d+ {2}part$/m],
   ["real time", "Date.now()", 1, /read: a run could not be finished: Date.now was used/],
-])("The command tells the truth about %s", async (_what, before, code, said) => {
-  const ended = await cli([
-    "orders",
-    "--system",
-    racingSystem(before),
-    "--row",
-    "read",
-    "--reports",
-    emptyFolder(),
-  ]);
-  expect(ended.stdout).toMatch(said);
-  expect(ended.code).toBe(code);
-});
+])(
+  "orders gives the right verdict and exit code for a system that depends on %s",
+  async (_what, before, code, said) => {
+    const ended = await cli([
+      "orders",
+      "--system",
+      racingSystem(before),
+      "--row",
+      "read",
+      "--reports",
+      emptyFolder(),
+    ]);
+    expect(ended.stdout).toMatch(said);
+    expect(ended.code).toBe(code);
+  },
+);
 
-test("A rare operation has its rows, and the command names its input", async () => {
+test("orders includes rows for a rarely drawn operation, and prints the inputs it used", async () => {
   const { stdout } = await cli([
     "orders",
     "--system",

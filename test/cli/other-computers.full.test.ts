@@ -20,7 +20,7 @@ async function replay(cwd: string, env: NodeJS.ProcessEnv): Promise<{ hash: unkn
   return { hash: /^trace hash +(\w+)$/m.exec(stdout)?.[1], events: events.slice(1) };
 }
 
-test("a plan has the same hash in another folder, with CRLF, in another language, and with /tmp as a link", async () => {
+test("a plan's trace hash does not depend on folder, line endings, locale or a symlinked /tmp", async () => {
   const folder = mkdtempSync(join(tmpdir(), "computers-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const server = join(folder, "ci");

@@ -31,7 +31,7 @@ export const invariant: OwnInvariant = {
 };
 `;
 
-test("TypeScript is read in a project of CommonJS, with enums and neighbours", async () => {
+test("a user's TypeScript module with enums and imports loads in a CommonJS project", async () => {
   const { code, stdout, stderr } = await listed("./mine.ts", {
     "package.json": COMMONJS,
     "mine.ts": INVARIANT,
@@ -42,7 +42,7 @@ test("TypeScript is read in a project of CommonJS, with enums and neighbours", a
   expect(code).toBe(0);
 });
 
-test("JavaScript with exports is read in a project of CommonJS", async () => {
+test("a user's ES module with a .js extension loads in a CommonJS project", async () => {
   const { code, stdout } = await listed("./mine.js", {
     "package.json": COMMONJS,
     "mine.js": 'export const invariant = { summary: "plain", check: () => [] };\n',
@@ -51,7 +51,7 @@ test("JavaScript with exports is read in a project of CommonJS", async () => {
   expect(code).toBe(0);
 });
 
-test("a mistake in TypeScript is told with its line", async () => {
+test("a syntax error in a user's TypeScript module is reported with its line", async () => {
   const { code, stderr } = await listed("./mine.ts", {
     "mine.ts": "export const one: number = 1;\nexport const invariant: = 3;\n",
   });
@@ -59,7 +59,7 @@ test("a mistake in TypeScript is told with its line", async () => {
   expect(code).toBe(2);
 });
 
-test("a program that is given for a system is not started, and one says how to test it", async () => {
+test("--system with a server program does not start it, and suggests init service", async () => {
   const cwd = emptyFolder();
   const server =
     'import { createServer } from "node:http";\ncreateServer().listen(0, () => console.log("open"));\n';
@@ -69,7 +69,7 @@ test("a program that is given for a system is not started, and one says how to t
   expect(stderr).toContain("cache-sim init service ./server.mjs");
 });
 
-test("a command ends when it has done its work, whatever a file of one's own has left open", async () => {
+test("a command exits even if a user's module leaves a timer running", async () => {
   const cwd = emptyFolder();
   writeFileSync(join(cwd, "none.mjs"), "setInterval(() => {}, 1000);\n");
   const { code, stderr } = await cli(["run", "calm", "--policy", "./none.mjs"], { cwd });

@@ -10,17 +10,20 @@ const scenarios = ["crash-restart", "calm", "owners-replaced", "rolling-restart"
 const SEEDS = 3;
 
 /** The checks judge a policy by what it does, not by its name. */
-test.each(soundPolicies)("a user's own policy that works as %s does breaks nothing", async (name) => {
-  const cwd = emptyFolder();
-  writeFileSync(
-    join(cwd, "own.mjs"),
-    `import { policyNamed } from ${JSON.stringify(entry)};\n` +
-      `export const policy = { ...policyNamed(${JSON.stringify(name)}), name: "own" };\n`,
-  );
-  const result = await cli(["run", ...scenarios, "--policy", "./own.mjs", "--seeds", `1..${SEEDS}`], {
-    cwd,
-  });
-  expect(linesOf(result.stdout).at(-1)).toMatch(
-    new RegExp(`^OK: no unexpected violation; ${scenarios.length * SEEDS} runs`),
-  );
-});
+test.each(soundPolicies)(
+  "a copy of %s loaded as a user's policy file has no unexpected violation",
+  async (name) => {
+    const cwd = emptyFolder();
+    writeFileSync(
+      join(cwd, "own.mjs"),
+      `import { policyNamed } from ${JSON.stringify(entry)};\n` +
+        `export const policy = { ...policyNamed(${JSON.stringify(name)}), name: "own" };\n`,
+    );
+    const result = await cli(["run", ...scenarios, "--policy", "./own.mjs", "--seeds", `1..${SEEDS}`], {
+      cwd,
+    });
+    expect(linesOf(result.stdout).at(-1)).toMatch(
+      new RegExp(`^OK: no unexpected violation; ${scenarios.length * SEEDS} runs`),
+    );
+  },
+);

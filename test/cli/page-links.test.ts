@@ -18,18 +18,18 @@ test.each([
   join(folder, "public", "deep", "index.html"),
   // As it is named from the folder in which the command is run.
   relative(process.cwd(), join(folder, "index.html")),
-])("the page of a run is found from %s", (report) => {
+])("the link to a run's page resolves correctly from a report at %s", (report) => {
   const link = pageLinks(report, [folder, runs])("a-1.html") ?? "";
   expect(link).not.toContain("file:");
   const base = pathToFileURL(join(dirname(report), "index.html"));
   expect(fileURLToPath(new URL(link, base))).toBe(page);
 });
 
-test("from the standard output, which may go anywhere, by its whole address", () => {
+test("a report on standard output links to a run's page by an absolute file URL", () => {
   expect(fileURLToPath(pageLinks("-", [runs])("a-1.html") ?? "")).toBe(page);
 });
 
-test("a page that is nowhere has no link", () => {
+test("a run page that does not exist gets no link", () => {
   expect(pageLinks(join(runs, "index.html"), [runs])("b-1.html")).toBeNull();
   expect(pageLinks(join(runs, "index.html"), [])("a-1.html")).toBeNull();
 });

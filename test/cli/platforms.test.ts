@@ -32,7 +32,7 @@ describe("doctor", () => {
     return { code, ...JSON.parse(stdout) };
   }
 
-  test("lists only the backends of the file, and names a missing compiler", async () => {
+  test("lists only the backends that the system file uses, and names a missing compiler", async () => {
     expect(await doctor("linux", { "redis-server": "", "apt-get": "" })).toMatchObject({
       code: 1,
       backends: [
@@ -43,25 +43,28 @@ describe("doctor", () => {
     expect(await doctor("linux", { "redis-server": "", cc: "" })).toMatchObject({ code: 0 });
   });
 
-  test("does not say that an engine works which it has only found", async () => {
+  test("reports a container engine on PATH as found but not yet tested", async () => {
     const cwd = folderOf({ ...PROJECT, podman: "" });
     const { stdout } = await cliInProcess(["doctor"], { cwd: () => cwd, env: { PATH: cwd } });
     expect(stdout).toContain(`PATH has ${cwd}/podman. To see whether that works, add --container`);
   });
 
-  test("offers the container in place of a missing server", async () => {
+  test("suggests --container as an alternative to installing a missing server", async () => {
     const cwd = folderOf(PROJECT);
     const { stdout } = await cliInProcess(["doctor"], { cwd: () => cwd, env: { PATH: cwd } });
     expect(stdout).toContain("In place of installing a server or a compiler, you can add --container");
   });
 
-  test.each(["darwin", "win32"] as const)("on %s nothing advises to install a server", async (platform) => {
-    const { backends } = await doctor(platform, { "redis-server": "", cc: "" });
-    expect(backends[1]).toMatchObject({ status: "unsupported", command: null });
-    expect(serverProblem(NEEDS.redis.server, { platform, env: {} })).toMatch(
-      /: add --container to the command$/,
-    );
-  });
+  test.each(["darwin", "win32"] as const)(
+    "on %s, suggests --container and no install command",
+    async (platform) => {
+      const { backends } = await doctor(platform, { "redis-server": "", cc: "" });
+      expect(backends[1]).toMatchObject({ status: "unsupported", command: null });
+      expect(serverProblem(NEEDS.redis.server, { platform, env: {} })).toMatch(
+        /: add --container to the command$/,
+      );
+    },
+  );
 });
 
 describe("--container", () => {
@@ -117,7 +120,7 @@ describe("--container", () => {
 
   const SHOP = ["run", "--system", "./shop.sim.ts"];
 
-  test("builds once, installs with a network, and runs without one", async () => {
+  test("builds the image once, installs with network access, and runs without it", async () => {
     const { cwd, read, run, calls } = createHost();
     const args = [...SHOP, "--header", "x-key: hunter2"];
     expect(await run(args, { COMMAND: "exit 1", NPM_TOKEN: "hunter2" })).toMatchObject({ code: 1 });
@@ -151,14 +154,14 @@ describe("--container", () => {
     expect(read("calls") + read("built")).not.toContain("hunter2");
   });
 
-  test.runIf(isFull)("under a rootless engine, root is the user", async () => {
+  test.runIf(isFull)("runs as root inside the container under a rootless engine", async () => {
     const { run, calls, read } = createHost({ host: { arch: "amd64", security: { rootless: true } } });
     await run(["run", "--system=other.sim.ts"]);
     expect(calls().at(-1)).toContain("--user=0:0");
     expect(read("built")).toMatch(/--yes postgresql .*conda-forge mongodb/s);
   });
 
-  test("Ctrl-C reaches the command, whose exit code counts", async () => {
+  test("forwards Ctrl-C to the command and returns its exit code", async () => {
     const { run, here, listeners } = createHost();
     const running = run(SHOP, {
       COMMAND: 'trap "exit 7" INT; : > "$HERE/ready"; while :; do sleep 0.05; done',
@@ -174,14 +177,14 @@ describe("--container", () => {
     [/could not install the packages/, {}, SHOP, { INSTALL_CODE: "1" }],
     [/could not start the command/, {}, SHOP, { COMMAND: "exit 125" }],
     [/\.\.\/a\.xml is outside of/, {}, [...SHOP, "--output", "junit=../a.xml"], {}],
-  ])("says %s", async (message, info, args, variables) => {
+  ])("exits with 2 and an error that matches %s", async (message, info, args, variables) => {
     expect(await createHost(info).run(args, variables)).toEqual({
       code: 2,
       stderr: expect.stringMatching(message),
     });
   });
 
-  test("paths of Windows are converted both ways", () => {
+  test("converts Windows paths in arguments, and rejects paths outside the project", () => {
     const { argumentsInside, variables } = hostPaths("C:\\My shop", "win32");
     const args = ["--system", ".\\a.sim.ts", "--reports=c:\\my shop\\out", "--account", "a:b\\c"];
     expect(argumentsInside(args, "C:\\My shop\\api").join(" ")).toBe(
@@ -191,7 +194,7 @@ describe("--container", () => {
     expect(variables).toEqual(["CACHE_SIM_HOST_ROOT=C:/My shop"]);
   });
 
-  test("on Windows too, the script in the container is quoted for sh", () => {
+  test("quotes the install script for sh, even on a Windows host", () => {
     const cwd = folderOf(PROJECT);
     vi.stubGlobal("process", Object.create(process, { platform: { value: "win32" } }));
     onTestFinished(() => void vi.unstubAllGlobals());
@@ -206,20 +209,20 @@ describe("--container", () => {
     ["<code>/c/R&amp;D shop/a.ts", "<code>C:/R&amp;D shop/a.ts"],
     ['"at\\n/c/R&D shop/a.ts"', '"at\\nC:/R&D shop/a.ts"'],
     ["/c/R&D shops /abc/c/R&D shop GET /c/1", "/c/R&D shops /abc/c/R&D shop GET /c/1"],
-  ])("on Windows, %s is shown as %s", (text, shown) => {
+  ])("on Windows, shows the container path %s as %s", (text, shown) => {
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.stubEnv("CACHE_SIM_HOST_ROOT", "C:/R&D shop");
     expect(withHostPaths(text)).toBe(shown);
   });
 
-  test("commands that are printed in the container have the flag", () => {
+  test("adds --container to replay commands printed inside the container", () => {
     onTestFinished(() => void vi.unstubAllEnvs());
     vi.stubEnv("CACHE_SIM_CONTAINER", "1");
     expect(replayCommand("calm", { policy: "abd" }, 1)).toMatch(/--seed 1 --container$/);
   });
 });
 
-test("init devcontainer writes the same container, and replaces nothing unasked", async () => {
+test("init devcontainer writes the same container setup, and overwrites only with --force", async () => {
   const cwd = folderOf(PROJECT);
   const init = () => cliInProcess(["init", "devcontainer", "--system", "shop.sim.ts"], { cwd: () => cwd });
   expect(await init()).toMatchObject({ code: 0 });

@@ -15,7 +15,7 @@ import { defined } from "../support/defined.ts";
 const before = (file: string): string =>
   readFileSync(join(root, "test/fixtures/first-release", file), "utf8");
 
-test("a report of a campaign knows the findings of the policy by its other name", async () => {
+test('a baseline that uses the old policy name "seed" still marks its findings as known', async () => {
   const cwd = emptyFolder();
   writeFileSync(join(cwd, "campaign.json"), before("campaign.json"));
   // The baseline is from before `expect` made a scenario a measurement, which draws other times.
@@ -48,7 +48,7 @@ test("a report of a campaign knows the findings of the policy by its other name"
   );
 });
 
-test("a plan runs as ever, and with the same hash under the present name", async () => {
+test('a plan has the same trace hash under the policy name "seed" and its new name "naive"', async () => {
   const folder = join(root, "test/determinism");
   const file = "partition-heal-seed.plan.json";
   const loaded = loadPlan(readFileSync(join(folder, "plans", file), "utf8"), file, knownNames);
@@ -63,7 +63,7 @@ test("a plan runs as ever, and with the same hash under the present name", async
   expect(await hashOf({ ...loaded.value, policy: "naive" })).toBe(hashes[file]);
 });
 
-test("a study has the policy as it names it", () => {
+test('a study keeps the old policy name "seed", and accepts either name as its baseline', () => {
   const study = "name: s\nstory: Why.\nscenario: { cluster: { machines: 3 } }\npolicies: [abd, seed]\n";
   expect(loadStudy(`${study}baseline: seed\n`, "s.yaml", knownNames)).toMatchObject({
     ok: true,
@@ -75,7 +75,7 @@ test("a study has the policy as it names it", () => {
   });
 });
 
-test("a program finds the policy by either name", async () => {
+test('policyNamed("seed") returns a working alias of the naive policy', async () => {
   const seed = policyNamed("seed");
   expect(policies.find(({ name }) => name === "seed")).toBe(seed);
   expect(seed).toEqual({ ...policyNamed("naive"), name: "seed" });

@@ -28,7 +28,7 @@ export const system = defineSystem({
 
 const APP = "apps/my shop";
 
-test("a pull request fails on its own bug alone, which stands at its line in every format", async () => {
+test("a pull request fails only for a bug it introduces, located at its line in every output format", async () => {
   const folder = writeProject({
     "head/.git/HEAD": "",
     [`head/${APP}/api.sim.mjs`]: MACHINES,

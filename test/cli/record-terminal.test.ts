@@ -15,7 +15,7 @@ function started(code: string) {
   return { stdin, command, shown: () => shown };
 }
 
-test("on a terminal, the service's log keeps its tokens, and our lines lose theirs", async () => {
+test("on a terminal, record hides secrets in its own output but leaves the service's log unchanged", async () => {
   onTestFinished(() => [givenSecrets, knownSecrets].forEach((each) => each.forget()));
   givenSecrets.add("tulip-orbit-4471");
   const { command, shown } = started('console.log("open /verify?token=k3Jx9Qp2LmZ8vB7n")');
@@ -24,7 +24,7 @@ test("on a terminal, the service's log keeps its tokens, and our lines lose thei
   await expect.poll(shown).toBe("open /verify?token=k3Jx9Qp2LmZ8vB7n\nrefused: [hidden]\n");
 });
 
-test("Ctrl-D says no, and ends the line of the question", async () => {
+test("Ctrl-D declines a confirmation prompt and ends the line", async () => {
   const { stdin, command, shown } = started("");
   const answer = command.confirm(["A store"], "Copy it?", new AbortController().signal);
   stdin.end();

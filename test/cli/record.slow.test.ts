@@ -132,7 +132,7 @@ test("a recorded service works in the simulator, and its secrets stay out of the
 });
 
 test.runIf(isFull)(
-  "a second recording adds to the first, and CI makes the service's state anew",
+  "a second recording extends the first, and a CI script recreates the service's state",
   async () => {
     const [cwd, env] = [shop(ACCOUNT), await environment()];
     await record(cwd, env, firstVisit);
@@ -184,7 +184,7 @@ test.runIf(isFull)(
 );
 
 test.runIf(isFull)(
-  "record writes a learned link, --send uses it, and the verdict names a route that was added since",
+  "record links a request to an earlier response, --send follows it, and run lists new routes",
   async () => {
     const [cwd, env] = [shop(ACCOUNT), await environment()];
     const requests = join(cwd, "shop.requests.yaml");
@@ -222,7 +222,7 @@ test.runIf(isFull)(
   },
 );
 
-test("without a terminal, nothing is started unless the user has said yes", async () => {
+test("record starts nothing without a terminal unless --yes is given", async () => {
   const cwd = projectOf({});
   const { code, stderr } = await spawnCli(["record", "--", "touch", "started"], { cwd });
   expect([code, readdirSync(cwd)]).toEqual([2, []]);
@@ -251,16 +251,19 @@ test("a command that fails before it starts Node.js is reported with its exit co
   expect(code).toBe(127);
 });
 
-test.runIf(isFull)("a provider that only a late job calls gets a stand-in, which stays", async () => {
-  const [cwd, env] = [shop(ACCOUNT), await environment()];
-  const { port } = new URL((await environment()).BANK_URL);
-  const job = `fetch("http://localhost:${port}/digests", { method: "POST", body: "{}" })`;
-  writeFileSync(join(cwd, "server.mjs"), `${SERVER}setInterval(() => ${job}, 600_000);`);
-  const { output } = await record(cwd, env, (send) => send("POST /orders", { amount: 5, note: NOTE }));
-  expect(output).toContain(`no call to localhost:${port} was recorded`);
-  const text = readFileSync(join(cwd, "shop.sim.ts"), "utf8");
-  expect(text).toMatch(new RegExp(`"localhost:${port}": "provider`));
-  const again = await cli(["record"], { cwd });
-  expect(again.stdout).not.toMatch(/no call to|ended with/);
-  expect(readFileSync(join(cwd, "shop.sim.ts"), "utf8")).toBe(text);
-});
+test.runIf(isFull)(
+  "record stubs a host that only a delayed job calls, and keeps the stub on a second record",
+  async () => {
+    const [cwd, env] = [shop(ACCOUNT), await environment()];
+    const { port } = new URL((await environment()).BANK_URL);
+    const job = `fetch("http://localhost:${port}/digests", { method: "POST", body: "{}" })`;
+    writeFileSync(join(cwd, "server.mjs"), `${SERVER}setInterval(() => ${job}, 600_000);`);
+    const { output } = await record(cwd, env, (send) => send("POST /orders", { amount: 5, note: NOTE }));
+    expect(output).toContain(`no call to localhost:${port} was recorded`);
+    const text = readFileSync(join(cwd, "shop.sim.ts"), "utf8");
+    expect(text).toMatch(new RegExp(`"localhost:${port}": "provider`));
+    const again = await cli(["record"], { cwd });
+    expect(again.stdout).not.toMatch(/no call to|ended with/);
+    expect(readFileSync(join(cwd, "shop.sim.ts"), "utf8")).toBe(text);
+  },
+);

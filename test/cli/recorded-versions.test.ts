@@ -13,7 +13,7 @@ test.each([
   ["mysql", "MySQL", "8.4.0", "1:10.11.8-0", 0, /mysql-server=8\n$/],
   ["mysql", "MariaDB", "11.4.0", "1:10.11.8-0", 0, /^$/],
 ] as const)(
-  "a CI job installs %s for the recorded %s %s, where Debian has %s",
+  "a CI job installs the right %s for a recording of %s %s when Debian has %s",
   (kind, product, version, debian, condaCode, output) => {
     const folder = folderOf({ copy: headLine({ kind, server: { product, version } } as never) });
     const versions = recordedVersionsOf(join(folder, "a.sim.ts"), { [kind]: { data: "copy" } } as never);

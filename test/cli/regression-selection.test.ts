@@ -17,17 +17,20 @@ test("a campaign of the cache that selects no scenario replays all its regressio
   expect(await selected("abd", ["*"])).toHaveLength(allCount);
 });
 
-test("names and tags select the regressions of these scenarios", async () => {
+test("a scenario name or tag selects only the regression plans of those scenarios", async () => {
   const named = await selected("abd", ["pause-primary"]);
   expect(new Set(named)).toEqual(new Set(["pause-primary"]));
   expect(await selected("abd", [], { tag: ["machines"] })).toEqual(named);
 });
 
-test.each(["./examples/counter.ts#sound", "./my-policy.ts"])("%s gets none of the cache", async (policy) => {
-  expect(await selected(policy, [])).toEqual([]);
-});
+test.each(["./examples/counter.ts#sound", "./my-policy.ts"])(
+  "a campaign of %s replays none of the built-in cache's regression plans",
+  async (policy) => {
+    expect(await selected(policy, [])).toEqual([]);
+  },
+);
 
-test("the flag asks for all or none", async () => {
+test("--regressions all and --regressions none override the selection of regression plans", async () => {
   expect(await selected("./my-policy.ts", ["calm"], { regressions: "all" })).toHaveLength(allCount);
   expect(await selected("abd", [], { regressions: "none" })).toEqual([]);
 });

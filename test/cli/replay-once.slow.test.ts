@@ -60,7 +60,7 @@ test.runIf(isFull)(
   },
 );
 
-describe("a replay ends", () => {
+describe("replay exits with 1 and gives the cause", () => {
   test.each([
     ["loops for ever", "for (;;);", "1s", /not ended after 1 s of CPU time.*something\s+loops/s],
     [

@@ -12,7 +12,7 @@ function traceHash(text: string): string | undefined {
 }
 
 describe("a replay", () => {
-  test("prints the same in two processes: hash, certificate, log", async () => {
+  test("prints the same trace hash, counterexample and event log in two processes", async () => {
     const [first, second] = await Promise.all([spawnCli(["replay", ...seeded]), cli(["replay", ...seeded])]);
     expect(first.stderr).toBe("");
     expect(first.code).toBe(0);
@@ -24,7 +24,7 @@ describe("a replay", () => {
     expect(first.stdout).toMatch(/^Event log around the violation/m);
   });
 
-  test("of the plan is the replay of the seed, and of an edited plan it is another run", async () => {
+  test("of a plan file matches the replay of its seed, and differs once the plan is edited", async () => {
     const cwd = emptyFolder();
     const plan = await cli(["plan", ...seeded]);
     expect(plan.code).toBe(0);
@@ -44,7 +44,7 @@ describe("a replay", () => {
     expect(readdirSync(cwd)).toEqual(["edited.plan.json", "my.plan.json"]);
   });
 
-  test("writes the trace whose hash it prints", async () => {
+  test("writes a --trace file whose SHA-256 equals the printed trace hash", async () => {
     const cwd = emptyFolder();
     const args = ["replay", "partition-heal", "--policy", "abd", "--seed", "2", "--trace", "out/t.jsonl.gz"];
     const { code, stdout } = await cli(args, { cwd });
@@ -62,7 +62,7 @@ describe("a replay", () => {
     expect(hash.digest("hex")).toBe(traceHash(stdout));
   });
 
-  test("of a plan whose policy is a file that is gone says which plan and which file", async () => {
+  test("names the plan and the missing file when the plan's policy file does not exist", async () => {
     const cwd = emptyFolder();
     const { stdout } = await cli(["plan", ...seeded]);
     writeFileSync(join(cwd, "my.plan.json"), stdout.replace('"policy": "naive"', '"policy": "./gone.ts"'));
@@ -75,7 +75,7 @@ describe("a replay", () => {
     });
   });
 
-  test("exits like the campaign would", async () => {
+  test("exits with 1 for an expected violation only with --strict", async () => {
     const [strict, all] = await Promise.all([
       cli(["replay", ...seeded, "--strict", "--log", "none"]),
       cli(["replay", ...seeded, "--log", "all"]),
@@ -87,7 +87,7 @@ describe("a replay", () => {
     expect(linesOf(all.stdout).filter((line) => /^ *\d+\.\d{3} +#\d+ /.test(line))).toHaveLength(count);
   });
 
-  test("cannot write the trace: says so and does not pretend", async () => {
+  test("exits with 2 and one error line when the trace cannot be written", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "file"), "");
     const { code, stdout, stderr } = await cli(

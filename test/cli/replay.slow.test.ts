@@ -11,7 +11,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 const seeded = ["partition-heal", "--policy", "naive", "--seed", "17"];
 
 describe("a replay of a trace", () => {
-  test("that was recorded by other code says where the two part, and fails", async () => {
+  test("exits with 1 and names the first differing event if the trace does not match", async () => {
     const cwd = emptyFolder();
     await cli(["replay", ...seeded, "--trace", "t.jsonl.gz", "--export", "jsonl", "t.jsonl"], { cwd });
     const same = await cli(["replay", "t.jsonl", "--log", "none"], { cwd });
@@ -30,7 +30,7 @@ describe("a replay of a trace", () => {
   });
 });
 
-describe("an event or a terminal that is not there", () => {
+describe("replay with invalid flags", () => {
   test.concurrent.each([
     {
       args: ["--around", "99999"],

@@ -6,7 +6,7 @@ import { cli, emptyFolder, linesOf, root, scenarioFolder } from "../support/cli.
 import { isFull, sampled } from "../support/depth.ts";
 
 describe("a campaign", () => {
-  test("shows the baseline broken as expected, the sound ones clean, and how to replay", async () => {
+  test("reports naive's violations as expected, other policies as clean, and a working replay command", async () => {
     const cwd = emptyFolder();
     const { code, stdout } = await cli(["run", "partition-heal", "--seeds", "1..4"], { cwd });
     expect(code).toBe(0);
@@ -35,7 +35,7 @@ describe("a campaign", () => {
   });
 
   test.runIf(isFull)(
-    "says of a row that it did not use its policy, skipped its operations or had no fault",
+    "notes when a row did not use its policy, skipped its operations or injected no fault",
     async () => {
       const args = ["--policy", "naive", "--seed", "1", "--workers", "1"];
       const { code, stdout } = await cli(["run", "edges", "drawn-clusters", "bridge", ...args, "--full"]);
@@ -49,7 +49,7 @@ describe("a campaign", () => {
     },
   );
 
-  test("refuses a regression whose file has moved, which no campaign would replay", async () => {
+  test("rejects a regression plan whose policy file no longer exists", async () => {
     const cwd = emptyFolder();
     mkdirSync(join(cwd, "scenarios/regressions"), { recursive: true });
     const plan = JSON.parse(
@@ -66,7 +66,7 @@ describe("a campaign", () => {
     );
   });
 
-  test("fails on a violation that is not expected, which with --strict is every one", async () => {
+  test("with --strict, fails on any violation and saves the plans under --reports", async () => {
     const cwd = scenarioFolder();
     const args = [
       "run",
@@ -114,10 +114,12 @@ describe("a campaign that is interrupted", () => {
       ],
       2,
     ),
-  )("says so even while it still loads its code ($signal)", async ({ signal, exitCode }) => {
-    const cwd = emptyFolder();
-    // Sent in the moment in which somebody listens for the first time.
-    const interrupts = `
+  )(
+    "reports that nothing was run if the signal arrives during startup ($signal)",
+    async ({ signal, exitCode }) => {
+      const cwd = emptyFolder();
+      // Sent in the moment in which somebody listens for the first time.
+      const interrupts = `
       import { isMainThread } from "node:worker_threads";
       const { on } = process;
       if (isMainThread) process.on = function (name, listener) {
@@ -125,17 +127,18 @@ describe("a campaign that is interrupted", () => {
         if (name === "${signal}") { process.on = on; process.kill(process.pid, "${signal}"); }
         return process;
       };`;
-    writeFileSync(join(cwd, "interrupts.mjs"), interrupts);
-    const env = { NODE_OPTIONS: `--import=${pathToFileURL(join(cwd, "interrupts.mjs")).href}` };
-    for (const command of ["run calm --seeds 1..1000000", "replay calm --policy abd --seed 1", "list"]) {
-      const { code, stdout, stderr } = await cli(command.split(" "), { cwd, env });
-      expect({ code, stdout, stderr }).toEqual({
-        code: exitCode,
-        stdout: "",
-        stderr: "interrupted: nothing was run\n",
-      });
-    }
-  });
+      writeFileSync(join(cwd, "interrupts.mjs"), interrupts);
+      const env = { NODE_OPTIONS: `--import=${pathToFileURL(join(cwd, "interrupts.mjs")).href}` };
+      for (const command of ["run calm --seeds 1..1000000", "replay calm --policy abd --seed 1", "list"]) {
+        const { code, stdout, stderr } = await cli(command.split(" "), { cwd, env });
+        expect({ code, stdout, stderr }).toEqual({
+          code: exitCode,
+          stdout: "",
+          stderr: "interrupted: nothing was run\n",
+        });
+      }
+    },
+  );
 
   test("ends at once on the second Ctrl-C", async () => {
     const { code } = await cli(["run", "calm", "--seeds", "1..1000000"], {

@@ -51,7 +51,7 @@ faults: []
 phases: { safety: 1s, settle: 500ms, audit: 1200ms }
 `;
 
-test("merge is undecided without time, and with time finds a second bug by the variations of one seed", async () => {
+test("merge is inconclusive with no time budget, and with one finds a new bug by varying a seed", async () => {
   const folder = writeProject({
     "base/policy.mjs": policy("false"),
     "head/.git/HEAD": "",

@@ -37,12 +37,12 @@ async function initService(): Promise<string> {
   return cwd;
 }
 
-test("init writes the machine file of the express service that it is given", async () => {
+test("init service writes a system file for an Express service", async () => {
   await initService();
 });
 
 test.runIf(isFull)(
-  "an express service is tested with two commands, and what it loses in a crash is found",
+  "init service and run find the writes that an Express service loses in a crash",
   async () => {
     const cwd = await initService();
     const system = ["--system", "./bookings.sim.ts"];

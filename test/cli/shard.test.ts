@@ -13,7 +13,7 @@ function slurm(id: number, [min, max, step, count]: readonly [number, number, nu
   };
 }
 
-describe("--shard auto is the part of this job", () => {
+describe("--shard auto", () => {
   test.each([
     ["GitLab's first of 4", "auto", { CI_NODE_INDEX: "1", CI_NODE_TOTAL: "4" }, "1/4"],
     ["GitLab's last of 4", "auto", { CI_NODE_INDEX: "4", CI_NODE_TOTAL: "4" }, "4/4"],
@@ -52,7 +52,7 @@ describe("--shard auto is the part of this job", () => {
     ["Slurm's --array=1-7:2", "auto", slurm(5, [1, 7, 2, 4]), "3/4"],
     ["Slurm's --array=3, which repeats one of 8", "auto/8", slurm(3, [3, 3, 1, 1]), "3/8"],
     ["a variable that is set to nothing", "auto/2", { JOB_COMPLETION_INDEX: "1", CI_NODE_INDEX: "" }, "2/2"],
-  ])("%s", (_, input, env, shard) => {
+  ])("derives the shard from the CI environment: %s", (_, input, env, shard) => {
     expect(parseShard(input, env)).toEqual(parseShard(shard, {}));
   });
 
@@ -83,11 +83,11 @@ describe("--shard auto is the part of this job", () => {
       /^GitLab \(CI_NODE_INDEX\) and Slurm \(SLURM_ARRAY_TASK_ID\) each give this job an index; name the shard yourself/,
     ],
     ["auto", slurm(1, [1, 20_000, 1, 20_000]), /^expected 1 to 10000 shards$/],
-  ])("%s in %o is refused in a line that says what to do", (input, env, message) => {
+  ])("--shard %s with the environment %o is rejected with a hint", (input, env, message) => {
     expect(() => parseShard(input, env)).toThrow(message);
   });
 });
 
-test.each(["auto/", "/8", "8", "auto/0", "Auto8", "3/8/9", "-1/8", ""])("--shard %j is refused", (input) => {
+test.each(["auto/", "/8", "8", "auto/0", "Auto8", "3/8/9", "-1/8", ""])("--shard %j is rejected", (input) => {
   expect(() => parseShard(input, { JOB_COMPLETION_INDEX: "0" })).toThrow(/^expected /);
 });

@@ -25,14 +25,14 @@ describe("cache-sim shrink", () => {
     expect(readFileSync(join(cwd, "again.plan.json"), "utf8")).toBe(readFileSync(join(cwd, file), "utf8"));
   });
 
-  test.runIf(isFull)("shows its progress through a pipe, and so does explain", async () => {
+  test.runIf(isFull)("prints progress when piped, as explain does", async () => {
     const options = { cwd: emptyFolder(), hasProgress: true };
     const shrunk = await cli(["shrink", ...FAILURE, "--out", "small.plan.json"], options);
     expect(shrunk.stderr).toMatch(/^shrinking: \d+ operations/);
     expect((await cli(["explain", "small.plan.json"], options)).stderr).toMatch(/^explaining: /);
   });
 
-  test("keeps a regression, does not replace it unasked, and a campaign replays it first", async () => {
+  test("--save writes a regression plan without overwriting, which campaigns then replay first", async () => {
     const cwd = emptyFolder();
     mkdirSync(join(cwd, "scenarios"));
     const scenario = "scenarios/isolated-writer.yaml";
@@ -62,7 +62,7 @@ describe("cache-sim shrink", () => {
     expect(broken.code).toBe(1);
   });
 
-  test("writes the page of what it found, with why it fails", async () => {
+  test("--html writes a page with the shrunk plan and its explanation", async () => {
     const cwd = emptyFolder();
     const words = ["shrink", ...FAILURE, "--out", "small.plan.json", "--html", "small.html"];
     const { code, stdout } = await cli(words, { cwd });
@@ -82,7 +82,7 @@ describe("cache-sim shrink", () => {
     expect(defined(payload.explanation).violation).not.toBeNull();
   });
 
-  test("gives the best so far when it is interrupted, whole, and ends with 130", async () => {
+  test("writes the best plan so far and exits with 130 when interrupted", async () => {
     const cwd = emptyFolder();
     // With a time budget the clock is read before every attempt: the signal comes amid them.
     const interrupts = `
@@ -143,13 +143,13 @@ describe("cache-sim shrink", () => {
     [[...FAILURE, "--time-budget", "0s"], /--time-budget "0s": expected a duration greater than 0/],
     [[...FAILURE, "--save", "../x"], /--save "\.\.\/x": expected a name/],
     [[...FAILURE, "--expect", "fails"], /add --save NAME/],
-  ])("%j is refused with one line", async (args, message) => {
+  ])("rejects %j with one line", async (args, message) => {
     const { code, stdout, stderr } = await cli(["shrink", ...args], { cwd: emptyFolder() });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
     expect(linesOf(stderr)).toEqual([expect.stringMatching(message)]);
   });
 
-  test("says that a budget was used up, and that a file could not be written", async () => {
+  test("reports both an exhausted --candidates budget and an unwritable output file", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "file"), "");
     const args = ["shrink", ...FAILURE, "--candidates", "3", "--out", "file/small.plan.json"];

@@ -25,7 +25,7 @@ export const policy = { ...naive, name: "mine", promises: ["operations-end"], cr
 test.each([
   ["loops for ever", "for (;;);"],
   ["ends the process", "process.exit(3);"],
-])("shrink goes on after a smaller plan on which the system %s", async (_, harm) => {
+])("shrink completes when a candidate plan's system %s", async (_, harm) => {
   const { code, stdout, stderr } = await withHarm(harm, SHRINK);
   expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
   expect(stdout).toMatch(/\b1\s+did\s+not\s+end/);
@@ -44,9 +44,12 @@ test("Ctrl-C ends a smaller plan that loops for ever, and prints the best plan s
   expect(stdout).not.toMatch(/did\s+not\s+end/);
 });
 
-test.runIf(isFull)("a campaign that shrinks its findings goes on too", async () => {
-  const words = ["run", SCENARIO, "--policy", "./mine.mjs", "--seeds", "1", "--workers", "1", "--shrink"];
-  const { code, stdout } = await withHarm("process.exit(3);", words);
-  expect(code).toBe(1);
-  expect(stdout).toMatch(/^operations-end shrunk to /m);
-});
+test.runIf(isFull)(
+  "run --shrink completes when the system calls process.exit on a candidate plan",
+  async () => {
+    const words = ["run", SCENARIO, "--policy", "./mine.mjs", "--seeds", "1", "--workers", "1", "--shrink"];
+    const { code, stdout } = await withHarm("process.exit(3);", words);
+    expect(code).toBe(1);
+    expect(stdout).toMatch(/^operations-end shrunk to /m);
+  },
+);

@@ -3,7 +3,7 @@ import { tmpdir } from "node:os";
 import { expect, test } from "vitest";
 import { createSpillFiles } from "../../sim/cli/commands/spill-files.ts";
 
-test("parts of a large history are read as they were written, and leave nothing behind a process that is killed", async () => {
+test("spill files return what was written to them, and leave no file in the temp folder", async () => {
   const isOwn = (name: string): boolean => name.startsWith("cache-sim-check-");
   const before = readdirSync(tmpdir()).filter(isOwn);
   const spill = createSpillFiles(1_000_000_000);

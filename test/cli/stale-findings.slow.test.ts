@@ -54,7 +54,7 @@ test("verify does not trust the seeds of a scenario whose settings were edited",
   await step([...VERIFY, "--scenario", "path.yaml"], 0, /repaired/);
 });
 
-test("a regression runs although its scenario was renamed, and replay names the limits of its pass", async () => {
+test("a regression plan still runs after its scenario is renamed, and replay suggests verify", async () => {
   const { plant, step, run, pathOf, edit, finding } = await failingProject();
   const regression = "scenarios/regressions/kept.json";
   cpSync(pathOf(finding), pathOf(regression));

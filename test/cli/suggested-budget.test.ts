@@ -6,6 +6,9 @@ test.each([
   [8000, "2m"],
   [8001, "3m"],
   [60_000, "15m"],
-])("after a survey of %i ms, record suggests a budget of %s", (surveyCpuMs, budget) => {
-  expect(suggestedBudget(surveyCpuMs)).toBe(budget);
-});
+])(
+  "if the initial exploration took %i ms of CPU time, record suggests a budget of %s",
+  (surveyCpuMs, budget) => {
+    expect(suggestedBudget(surveyCpuMs)).toBe(budget);
+  },
+);

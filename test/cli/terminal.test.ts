@@ -24,7 +24,7 @@ const terminal = fakeStream({ isTTY: true, columns: 60 });
 const pipe = fakeStream();
 
 describe("colours", () => {
-  test("are for terminals, unless a variable says otherwise", () => {
+  test("are on for terminals and off for pipes, unless NO_COLOR or FORCE_COLOR is set", () => {
     expect(hasColours(terminal.stream, {})).toBe(true);
     expect(hasColours(pipe.stream, {})).toBe(false);
     expect(hasColours(terminal.stream, { NO_COLOR: "1" })).toBe(false);
@@ -35,8 +35,8 @@ describe("colours", () => {
   });
 });
 
-describe("the width of a page", () => {
-  test("is that of the terminal, else what COLUMNS says, else a usual one, and never absurd", () => {
+describe("the output width", () => {
+  test("is the terminal's width, else COLUMNS, else 120, and at least 40", () => {
     expect(pageFor(terminal.stream, { COLUMNS: "200" }).width).toBe(60);
     expect(pageFor(pipe.stream, { COLUMNS: "72" }).width).toBe(72);
     for (const COLUMNS of [undefined, "", "wide", "0"]) {
@@ -56,7 +56,7 @@ describe("progress", () => {
     job: { scenario: { name: "partition-heal" }, policy: "naive" } as Job,
   });
 
-  test("is a line on a terminal that is written over and taken away, and never wraps", () => {
+  test("is one line on a terminal that is overwritten, never wraps, and is erased at the end", () => {
     const { stream, text } = fakeStream({ isTTY: true, columns: 50 });
     const progress = createStatusLine(stream);
     progress.show(progressText(at(1000)));
@@ -71,7 +71,7 @@ describe("progress", () => {
     ["at once", [0, 10_000, 20_000]],
     ["when slow", [10_000, 20_000]],
     ["never", []],
-  ] as const)("is a plain line now and then in a log: %s", (logs, timesMs) => {
+  ] as const)("is logged at most every 10 seconds when not on a terminal: %s", (logs, timesMs) => {
     const { stream, text } = fakeStream();
     let nowMs = 0;
     const progress = createStatusLine(stream, logs, () => nowMs);
@@ -80,7 +80,7 @@ describe("progress", () => {
     expect(text()).toBe(timesMs.map((ms) => `${ms}\n`).join(""));
   });
 
-  test("of a campaign has its rate and the time left", () => {
+  test("of a campaign shows its run rate and the time left", () => {
     expect(progressText(at(10_000))).toBe(
       "500 of 2,800 runs, 50/s, 46.0 s left, 12 with violations; partition-heal naive",
     );
@@ -88,7 +88,7 @@ describe("progress", () => {
 });
 
 describe("an interrupt", () => {
-  test("is caught once, and then does what it always does", () => {
+  test("sets the abort signal and exit code, then removes its listeners", () => {
     const process = new EventEmitter() as unknown as NodeJS.Process;
     const interrupt = catchInterrupt(process);
     expect(interrupt.exitCode).toBeNull();
@@ -99,7 +99,7 @@ describe("an interrupt", () => {
     expect(process.listenerCount("SIGTERM")).toBe(0);
   });
 
-  test("leaves no listener behind when none came", () => {
+  test("handler removes its listeners when released without a signal", () => {
     const process = new EventEmitter() as unknown as NodeJS.Process;
     catchInterrupt(process).release();
     expect(process.listenerCount("SIGINT") + process.listenerCount("SIGTERM")).toBe(0);
@@ -107,7 +107,7 @@ describe("an interrupt", () => {
 });
 
 describe("a file that cannot be written", () => {
-  test("is one line in plain words", () => {
+  test("is reported in one line with the reason, escaping control characters", () => {
     const error = Object.assign(new Error("ENOSPC: no space left on device, write"), { code: "ENOSPC" });
     expect(writeProblem("a/b", error)).toBe("cannot write a/b: the disk is full");
     expect(writeProblem("a\u001bb", new Error("why"), "go on")).toBe("cannot write a\\x1bb: why; go on");

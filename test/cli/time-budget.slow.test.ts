@@ -11,7 +11,7 @@ import { root, spawnCli } from "../support/cli.ts";
 const cwd = mkdtempSync(join(tmpdir(), "time-budget-"));
 afterAll(() => rmSync(cwd, { recursive: true }));
 
-test("a preparation that would never end is no pass", async () => {
+test("run exits with 2 if the time budget ends while a service is still starting", async () => {
   mkdirSync(join(cwd, "node_modules"));
   symlinkSync(root, join(cwd, "node_modules/cache-sim"));
   writeFileSync(join(cwd, "api.mjs"), "for (;;);");
@@ -28,7 +28,7 @@ test("a preparation that would never end is no pass", async () => {
   );
 });
 
-test("it says what has used the time, and what is kept", () => {
+test("an exhausted time budget lists the time of each step, and which results are cached", () => {
   let nowMs = 500;
   const budget = startBudget(30_000, () => nowMs);
   for (const [step, isKept, ms] of [
@@ -53,6 +53,6 @@ test.each([
   [{ seedCount: 1 }, false],
   [{ seedCount: 3, races: { pairs: 0, unchanged: 3 } }, true],
   [{ seedCount: 3, faults: { pairs: 1, unchanged: 2 } }, false],
-])("the time has ended with %j: nothing was tested is %s", (tally, expected) => {
+])("for a campaign stopped by its time budget with the tally %j, isOutOfTime is %s", (tally, expected) => {
   expect(isOutOfTime({ stoppedBy: "time", rows: [{ tally } as unknown as CampaignRow] })).toBe(expected);
 });

@@ -4,7 +4,7 @@ import { describe, expect, test } from "vitest";
 import { cli, emptyFolder } from "../support/cli.ts";
 
 describe("a replay", () => {
-  test("that does not fit into memory ends with a word about the way out", async () => {
+  test("that does not fit into memory exits with 2 and suggests a larger heap", async () => {
     const cwd = emptyFolder();
     writeFileSync(
       join(cwd, "large.yaml"),
@@ -21,7 +21,7 @@ describe("a replay", () => {
   test.each([
     { what: "that does not fit", megabytes: 96 },
     { what: "that fits, but not its page,", megabytes: 200 },
-  ])("for a campaign $what has no page, and the report is there", async ({ megabytes }) => {
+  ])("in a campaign $what gets no HTML page, but the report is still written", async ({ megabytes }) => {
     const cwd = emptyFolder();
     writeFileSync(
       join(cwd, "large.yaml"),

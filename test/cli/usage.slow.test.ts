@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { cli, emptyFolder, execute, linesOf, root } from "../support/cli.ts";
 
 describe("help", () => {
-  test("is a page of a manual: commands, examples, exit codes, in 80 columns", async () => {
+  test("lists commands, examples and exit codes within 80 columns", async () => {
     const { code, stdout, stderr } = await cli(["--help"]);
     expect(code).toBe(0);
     expect(stderr).toBe("");
@@ -25,7 +25,7 @@ describe("help", () => {
       expect(stdout).toContain(flag);
   });
 
-  test("says its version", async () => {
+  test("--version prints the version number", async () => {
     expect(await cli(["--version"])).toMatchObject({
       code: 0,
       stdout: expect.stringMatching(/^\d+\.\d+\.\d+\n$/),
@@ -99,7 +99,7 @@ const mistakes: readonly { readonly command: string; readonly lines: readonly Re
   { command: "replay", lines: [/FILE/] },
 ];
 
-describe("a mistake", () => {
+describe("a usage error", () => {
   let cwd = "";
 
   beforeAll(() => {
@@ -121,7 +121,7 @@ describe("a mistake", () => {
     },
   );
 
-  test("in the installation is said as well", async () => {
+  test("of running without a build exits with 2 and suggests npm run build", async () => {
     const folder = emptyFolder();
     cpSync(join(root, "bin"), join(folder, "bin"), { recursive: true });
     const { code, stderr } = await execute(process.execPath, [join(folder, "bin", "cache-sim.js"), "list"]);
@@ -130,8 +130,8 @@ describe("a mistake", () => {
   });
 });
 
-describe("the list", () => {
-  test("fits on a screen, with a line for each set", async () => {
+describe("cache-sim list", () => {
+  test("fits 80 by 24 characters, with one line per scenario set", async () => {
     const { code, stdout } = await cli(["list"], { cwd: emptyFolder(), env: { COLUMNS: "80" } });
     expect(code).toBe(0);
     const sets = [...stdout.matchAll(/^ {2}(\w+) +[1-9]\d* +[1-9]\d* s {2}\S/gm)].map(([, name]) => name);
@@ -165,7 +165,7 @@ describe("the list", () => {
     for (const line of linesOf(stdout)) expect(line.length).toBeLessThanOrEqual(80);
   });
 
-  test("shows the scenarios of the folder that one is in, and says which of them is broken", async () => {
+  test("shows the current folder's scenarios, and reports an invalid one", async () => {
     const cwd = emptyFolder();
     mkdirSync(join(cwd, "scenarios"));
     writeFileSync(join(cwd, "scenarios", "mine.yaml"), "name: mine\nstory: One of mine. And more.\n");

@@ -85,7 +85,7 @@ describe("every shipped scenario passes", () => {
       ],
       2,
     ),
-  )("with %s that is correct", async (_, system) => {
+  )("with a correct implementation written as %s", async (_, system) => {
     const cwd = projectWith({ "notes.mjs": NOTES, "notes.sim.ts": notesSystem() });
     const { code, findings, scenarios, stderr } = await campaign(
       cwd,
@@ -99,14 +99,14 @@ describe("every shipped scenario passes", () => {
   });
 });
 
-test("a service loses its disk only if it says that it survives that", async () => {
+test("a service that declares it survives disk-loss is tested with lost disks", async () => {
   const cwd = projectWith({ "notes.mjs": NOTES, "bold.sim.ts": notesSystem('survives: ["disk-loss"],') });
   const { findings } = await campaign(cwd, "crash-restart", "--system", "./bold.sim.ts", ...ONE_SEED);
   expect(findings.map(({ name }) => name)).toEqual(["no note is lost"]);
 });
 
-describe("without names", () => {
-  test.runIf(isFull)("a system runs the set general, in a campaign and in a hunt", async () => {
+describe("default scenario selection", () => {
+  test.runIf(isFull)('a user\'s system runs the scenario set "general", in run and in hunt', async () => {
     const cwd = projectWith();
     expect((await campaign(cwd, ...COUNTER, ...ONE_SEED)).scenarios.toSorted()).toEqual(general);
     await cli(["hunt", ...COUNTER, "--for", "1s", "--workers", "1"], { cwd });
@@ -123,7 +123,7 @@ describe("without names", () => {
 });
 
 test.each(["run", "hunt", "replay"])(
-  "%s refuses an unknown invariant of the user's scenario up front",
+  "%s rejects an unknown invariant in a user's scenario before running",
   async (command) => {
     const cwd = projectWith({ "mine.yaml": "name: mine\nstory: Mine.\ninvariants: [linearisable]\n" });
     const seed = command === "replay" ? ["--seed", "1"] : [];
@@ -135,7 +135,7 @@ test.each(["run", "hunt", "replay"])(
   },
 );
 
-test("a hunt counts runs that ended in an error apart", async () => {
+test("a hunt counts runs that ended in an error separately", async () => {
   const cwd = projectWith({
     "broken.ts": `export const system = {
   summary: "draws no input",
@@ -152,7 +152,7 @@ test("a hunt counts runs that ended in an error apart", async () => {
 });
 
 test.runIf(isFull)(
-  "what is written for a system with long names and deep paths can be read again",
+  "plans of a system with long host names and deep paths can be shrunk, saved and replayed",
   async () => {
     const folder = Array.from({ length: 12 }, () => "d".repeat(90)).join("/");
     const hosts = Array.from({ length: 18 }, (_, index) => `${"h".repeat(58)}${index + 10}`);

@@ -21,17 +21,17 @@ const agrees = publishedAs(0.45);
 const differs = publishedAs(0.634);
 const shown: Comparison = { ...differs, verdict: "shown", remark: "another estimator" };
 
-test("a published number outside of the interval fails the command, whatever agrees beside it", () => {
+test("validate exits with 1 if any published number is outside the simulated interval", () => {
   expect([agrees.verdict, differs.verdict]).toEqual(["agrees", "differs"]);
   expect(exitCodeOf([agrees])).toBe(0);
   expect(exitCodeOf([agrees, differs, agrees])).toBe(1);
 });
 
-test("a number that is only shown fails nothing", () => {
+test("a number shown without a verdict does not make validate fail", () => {
   expect(exitCodeOf([agrees, shown])).toBe(0);
 });
 
-test("what differs stands in the table and in the sum", () => {
+test("a differing number is marked in the validation table and counted in the summary", () => {
   const findings = [agrees, differs, shown];
   const lines = renderValidation(findings, { width: 100, style: plainStyle });
   expect(lines.filter((line) => / differs\s*$/.test(line))).toEqual([

@@ -44,7 +44,7 @@ const oneNode = {
   swarm: false,
 };
 
-describe("a bound over many seeds, in a scenario that is in a folder of its own", () => {
+describe("verify of an exceeded latency bound, for a scenario in a subfolder", () => {
   mkdirSync(join(cwd, "checks"));
   write(
     "checks/fast.yaml",
@@ -52,7 +52,7 @@ describe("a bound over many seeds, in a scenario that is in a folder of its own"
   );
   const seeds = "3 seeds of the scenario fast, from seed 4";
 
-  test("still fails over the campaign's seeds while nothing has changed", async () => {
+  test("still fails on the campaign's seeds if the policy is unchanged", async () => {
     writePolicy("slow.mjs", { isFixed: true, readMs: 30 });
     const words = ["run", "checks/fast.yaml", "--policy", "./slow.mjs", "--seeds", "4..6", "--workers", "1"];
     expect((await cli(words, { cwd })).code).toBe(1);
@@ -71,7 +71,7 @@ describe("a bound over many seeds, in a scenario that is in a folder of its own"
     });
   });
 
-  test("is not repaired without its scenario, and is repaired with it", async () => {
+  test("after the fix, exits with 3 without the scenario and with 0 with it", async () => {
     writePolicy("slow.mjs", { isFixed: true, readMs: 1 });
     expect((await verify("--scenario", "none")).code).toBe(3);
     expect(await verify("--save", "fast")).toMatchObject({
@@ -80,7 +80,7 @@ describe("a bound over many seeds, in a scenario that is in a folder of its own"
     });
   });
 
-  test("has a regression that fails when the bug is back", async () => {
+  test("saves a regression plan that fails when the bug returns", async () => {
     writePolicy("slow.mjs", { isFixed: true, readMs: 30 });
     const { code, stdout } = await cli(["replay", "scenarios/regressions/fast.json"], { cwd });
     expect([code, stdout]).toEqual([1, expect.stringContaining("expected read-p50 < 10ms, measured 30 ms")]);
@@ -114,7 +114,7 @@ describe("a policy that needs its disk, and acknowledges a write before the sync
     });
   });
 
-  test("a plan that never failed is not called repaired", async () => {
+  test("verify exits with 3 for a plan that records no failure", async () => {
     write("drawn.json", (await cli(["plan", "lost.yaml", ...policy, "--seed", "1"], { cwd })).stdout);
     expect(await verify("drawn.json", "--runs", "2")).toMatchObject({
       code: 3,
@@ -124,7 +124,7 @@ describe("a policy that needs its disk, and acknowledges a write before the sync
   });
 });
 
-test("drawPlan gives the plan of the command for a policy file that does not support disk loss", async () => {
+test("drawPlan matches cache-sim plan for a policy file that does not support disk loss", async () => {
   writePolicy("keeps-disk.mjs", {}, { supports: { diskLoss: false } });
   const policy = join(cwd, "keeps-disk.mjs");
   const { stdout } = await cli(["plan", "protocol-crashes", "--policy", policy, "--seed", "15"], { cwd });

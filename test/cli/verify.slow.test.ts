@@ -28,7 +28,7 @@ async function verify(...words: string[]) {
   return { code, verdict, findings };
 }
 
-describe("a race and a partial failure", () => {
+describe("verify of two findings, a race and a partial failure,", () => {
   const plans = { race: "", twice: "" };
   const both = (repair: string): string[] =>
     Object.entries(plans).map(([name, plan]) => after(repair, plan, `${name}.plan.json`));
@@ -48,14 +48,14 @@ describe("a race and a partial failure", () => {
     }
   });
 
-  test.runIf(isFull)("still fail without a change", async () => {
+  test.runIf(isFull)("reports both as still failing if the code is unchanged", async () => {
     const { code, stdout } = await cli(["verify"], { cwd });
     expect(stdout).toContain("Two POST /visits both got 200");
     expect(stdout).toContain("STILL FAILS: 0 of 2 findings repaired");
     expect(code).toBe(1);
   });
 
-  test("still fail if the window has only moved, or another call of the request now repeats", async () => {
+  test("reports both as still failing if the fix only moves the bug to another call", async () => {
     const { code, findings } = await verify(...both("moved"));
     expect(findings).toMatchObject([
       { verdict: "still-fails", failure: { invariant: "no-races" } },
@@ -70,7 +70,7 @@ describe("a race and a partial failure", () => {
     expect(code).toBe(1);
   });
 
-  test("are repaired by a queue and a key", async () => {
+  test("reports both as repaired after adding a queue and an idempotency key", async () => {
     const { code, findings } = await verify(...both("whole"));
     expect(findings).toMatchObject([
       { verdict: "repaired", tried: expect.arrayContaining([expect.stringMatching(/^races: [1-9]/)]) },
@@ -82,20 +82,23 @@ describe("a race and a partial failure", () => {
     expect(code).toBe(0);
   });
 
-  test.runIf(isFull)("a regression says that its call is gone", async () => {
-    const file = after("whole", plans.twice.replace("provider POST /charges", "provider POST /old"));
-    const { code, stdout } = await cli(["replay", file], { cwd });
-    expect([code, stdout]).toEqual([0, expect.stringContaining('the call "provider POST /old" is gone')]);
-  });
+  test.runIf(isFull)(
+    "replay of the plan passes with a note if the faulted call no longer exists",
+    async () => {
+      const file = after("whole", plans.twice.replace("provider POST /charges", "provider POST /old"));
+      const { code, stdout } = await cli(["replay", file], { cwd });
+      expect([code, stdout]).toEqual([0, expect.stringContaining('the call "provider POST /old" is gone')]);
+    },
+  );
 
-  test.runIf(isFull)("are not tested if their requests are refused", async () => {
+  test.runIf(isFull)("reports both as not tested if the service now rejects their requests", async () => {
     const { code, findings } = await verify(...both("refusing"));
     expect(findings.map(({ verdict }) => verdict)).toEqual(["not-tested", "not-tested"]);
     expect(code).toBe(3);
   });
 });
 
-test("a finding in two routes is not repaired while either has the bug, or is rejected", async () => {
+test("verify does not report a two-route finding as repaired while one route is buggy or untested", async () => {
   const system = ["--system", "./two-routes.sim.mjs", "--variant", "none", "--workers", "1"];
   const { stdout } = await cli(["run", "races", ...system, "--reports", "routes", "--json"], { cwd });
   const [finding] = published<{ findings: { id: string }[] }>("run", stdout).findings;
@@ -110,11 +113,11 @@ test("a finding in two routes is not repaired while either has the bug, or is re
   ]);
 });
 
-describe("a plan with an aimed fault", () => {
+describe("verify of a plan whose fault targets a specific call", () => {
   const plan = textOf("charged-twice.plan.json");
   const few = ["--runs", "8", "--scenario", "none"];
 
-  test("still fails at a call with another name, and with a longer timeout", async () => {
+  test("still fails if the call is only renamed or gets a longer timeout", async () => {
     const { code, findings } = await verify(after("moved", plan), after("patient", plan), ...few);
     const failure = { invariant: "charged once", isSame: true, source: { file: "server.mjs" } };
     expect(findings).toMatchObject([{ failure }, { failure }]);
@@ -122,13 +125,13 @@ describe("a plan with an aimed fault", () => {
     expect(code).toBe(1);
   });
 
-  test("is not tested if its request is refused", async () => {
+  test("reports not tested if the request now gets HTTP 404", async () => {
     const { code, findings } = await verify(after("refusing", plan), "--runs", "3");
     expect(findings).toMatchObject([{ reason: expect.stringContaining("buy got HTTP 404") }]);
     expect(code).toBe(3);
   });
 
-  test("fails as a regression once its step is gone, until it is aimed anew", async () => {
+  test("replay fails if the targeted call is gone, until verify --save retargets the plan", async () => {
     const file = after("whole", plan, "scenarios/regressions/twice.json");
     const gone = await cli(["replay", file, "--json"], { cwd });
     expect(published("replay", gone.stdout)).toMatchObject({
@@ -142,7 +145,7 @@ describe("a plan with an aimed fault", () => {
     expect((await cli(["replay", file], { cwd })).code).toBe(0);
   });
 
-  test.runIf(isFull)("fails run and simTest once its step is gone", async () => {
+  test.runIf(isFull)("run and simTest fail on the regression plan if the targeted call is gone", async () => {
     after("whole", plan.replace('"slow"', '"calm"'), "scenarios/regressions/twice.json");
     const system = ["--system", "./orders.sim.mjs", "--variant", "whole"];
     const ran = await cli(["run", "calm", ...system, "--seed", "1", "--workers", "1"], { cwd });
@@ -158,7 +161,7 @@ describe("a plan with an aimed fault", () => {
     expect([tested.code, tested.stdout]).toEqual([1, expect.stringContaining("no longer tests anything")]);
   });
 
-  test.runIf(isFull)("still fails at another time if the fault has only a time", async () => {
+  test.runIf(isFull)("finds the failure at another time if the fault has only a start time", async () => {
     const pause = { kind: "pause", machine: "bank", startMs: 10, endMs: 410 };
     const timed = JSON.stringify({ ...JSON.parse(plan), faults: [pause] });
     const { findings } = await verify(after("none", timed));
@@ -170,7 +173,7 @@ test.each([
   [["--reports", "nowhere"], "there is no finding in nowhere/findings"],
   [["a.json", "b.json", "--save", "one"], "--save keeps one finding"],
   [["charged-twice.plan.json", "--force"], "add --save NAME"],
-])("refuses %j", async (words, message) => {
+])("verify rejects %j", async (words, message) => {
   const { code, stdout, stderr } = await cli(["verify", ...words], { cwd });
   expect([code, stdout, stderr]).toEqual([2, "", expect.stringContaining(message)]);
 });

@@ -39,20 +39,23 @@ function moduleText(path: string): string {
 }
 
 describe("a worker that dies", () => {
-  test.each([1, 2])("costs the seed that killed it and nothing else, with %i workers", async (workers) => {
-    const cwd = emptyFolder();
-    writeFileSync(join(cwd, "systems.mjs"), DEADLY);
-    writeFileSync(join(cwd, "campaign.mjs"), CAMPAIGN);
-    const calm = join(root, "scenarios", "calm.yaml");
-    const args = [join(cwd, "campaign.mjs"), calm, String(workers)];
-    const { stdout, stderr } = await execute(process.execPath, args, { cwd });
-    expect(stderr).toBe("");
-    const report = JSON.parse(stdout);
-    expect(report.isComplete).toBe(true);
-    expect(report.rows[0].tally).toMatchObject({
-      seedCount: 40,
-      errors: [{ name: "WorkerDied", seedCount: 2, seed: 7, example: expect.stringContaining("code 3") }],
-      mismatches: [],
-    });
-  });
+  test.each([1, 2])(
+    "fails only the seed that killed it, and the campaign completes, with %i workers",
+    async (workers) => {
+      const cwd = emptyFolder();
+      writeFileSync(join(cwd, "systems.mjs"), DEADLY);
+      writeFileSync(join(cwd, "campaign.mjs"), CAMPAIGN);
+      const calm = join(root, "scenarios", "calm.yaml");
+      const args = [join(cwd, "campaign.mjs"), calm, String(workers)];
+      const { stdout, stderr } = await execute(process.execPath, args, { cwd });
+      expect(stderr).toBe("");
+      const report = JSON.parse(stdout);
+      expect(report.isComplete).toBe(true);
+      expect(report.rows[0].tally).toMatchObject({
+        seedCount: 40,
+        errors: [{ name: "WorkerDied", seedCount: 2, seed: 7, example: expect.stringContaining("code 3") }],
+        mismatches: [],
+      });
+    },
+  );
 });

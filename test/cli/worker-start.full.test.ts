@@ -22,7 +22,7 @@ const run = (command: string) => {
 };
 
 describe("a worker thread that cannot start", () => {
-  test("ends the campaign with a sentence, when its code is damaged", async () => {
+  test("exits with 2 and suggests a rebuild when worker.js has a syntax error", async () => {
     const command = damagedInstallation((dist) => {
       writeFileSync(join(dist, "bundle", "worker.js"), "export default ;\n");
     });
@@ -34,7 +34,7 @@ describe("a worker thread that cannot start", () => {
     expect(code).toBe(2);
   });
 
-  test("ends it the same way when its code is missing", async () => {
+  test("exits with 2 and suggests a rebuild when worker.js is missing", async () => {
     const command = damagedInstallation((dist) => rmSync(join(dist, "bundle", "worker.js")));
     const { code, stderr } = await run(command);
     expect(stderr).toMatch(

@@ -9,7 +9,7 @@ import { defined } from "../support/defined.ts";
 /** A sample: `bugs.full.test.ts` finds and shrinks every bug. */
 const hunted = bugs.filter((_bug, index) => index % 15 === 0);
 
-test.each(hunted)("$id $name is found, and nothing without it", async (bug) => {
+test.each(hunted)("seeded bug $id $name is found, with no false alarm in the correct system", async (bug) => {
   const { detection, falseAlarms } = await hunt({
     bug,
     scenario: loadedBugScenario(bug),
@@ -20,7 +20,7 @@ test.each(hunted)("$id $name is found, and nothing without it", async (bug) => {
   expect(falseAlarms).toEqual([]);
 });
 
-test("what breaks without a defect too is a false alarm, and does not show the defect", async () => {
+test("a violation that also occurs without the seeded bug is a false alarm, not a detection", async () => {
   const [bug] = bugs as [Bug];
   const { detection, falseAlarms } = await hunt({
     bug: { ...bug, sound: bug.planted },
@@ -32,13 +32,13 @@ test("what breaks without a defect too is a false alarm, and does not show the d
   expect(detection).toBeNull();
 });
 
-describe("the bank", () => {
-  test("has each number and each name once", () => {
+describe("the list of seeded bugs", () => {
+  test("has unique ids and names", () => {
     expect(new Set(bugs.map(({ id }) => id)).size).toBe(bugs.length);
     expect(new Set(bugs.map(({ name }) => name)).size).toBe(bugs.length);
   });
 
-  test("has each defect in a file of its name, and no scenario that is not used", () => {
+  test("has a source file named after each bug, and no unused scenario", () => {
     const folder = "scenarios/bugs";
     for (const { name } of bugs) expect(existsSync(`${folder}/${name}.ts`)).toBe(true);
     const own = readdirSync(folder).filter((file) => file.endsWith(".yaml"));
@@ -46,7 +46,7 @@ describe("the bank", () => {
     expect(own.filter((file) => !used.has(`bugs/${file}`))).toEqual([]);
   });
 
-  test("expects of each what is checked, and what the sound system promises", () => {
+  test("expects each bug to break only invariants that the correct system guarantees", () => {
     const unconditional = invariants.flatMap(({ name, isUnconditional }) =>
       isUnconditional === true ? [name] : [],
     );

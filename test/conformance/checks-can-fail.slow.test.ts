@@ -56,24 +56,27 @@ describe("an invariant object", () => {
           system: { ...cacheSystem, invariants: [own as never] },
         }),
     ],
-  ])("decides the matcher when it is given to %s", async (_, outcomeOf) => {
+  ])("makes the test matcher fail when violated, if passed to %s", async (_, outcomeOf) => {
     judge(await outcomeOf(claim(true)));
     await expect(outcomeOf(claim(false)).then(judge)).rejects.toThrow(BROKEN);
     judge(await outcomeOf({ ...claim(false), isUnconditional: false }));
   });
 
-  test.each([true, false])("decides a property, shrink and explain (holds: %s)", async (holds) => {
-    const harness = { invariants: [...invariants, claim(holds)] };
-    const property = fc.asyncProperty(planArbitrary(scenario, { harness }), async (drawn) =>
-      judge(await runPlan(drawn, { invariants: [claim(holds)] })),
-    );
-    const { errorInstance } = await fc.check(property, { numRuns: 1, seed: 1, endOnFailure: true });
-    expect(errorInstance).toEqual(
-      holds ? null : expect.objectContaining({ message: expect.stringContaining(BROKEN) }),
-    );
-    expect((await shrink(plan, { harness, candidatesMax: 2 })).kind === "shrunk").toBe(!holds);
-    expect((await explain(plan, { harness, runs: 1 }))?.violation.summary).toBe(holds ? undefined : BROKEN);
-  });
+  test.each([true, false])(
+    "determines the result of a fast-check property, shrink and explain (holds: %s)",
+    async (holds) => {
+      const harness = { invariants: [...invariants, claim(holds)] };
+      const property = fc.asyncProperty(planArbitrary(scenario, { harness }), async (drawn) =>
+        judge(await runPlan(drawn, { invariants: [claim(holds)] })),
+      );
+      const { errorInstance } = await fc.check(property, { numRuns: 1, seed: 1, endOnFailure: true });
+      expect(errorInstance).toEqual(
+        holds ? null : expect.objectContaining({ message: expect.stringContaining(BROKEN) }),
+      );
+      expect((await shrink(plan, { harness, candidatesMax: 2 })).kind === "shrunk").toBe(!holds);
+      expect((await explain(plan, { harness, runs: 1 }))?.violation.summary).toBe(holds ? undefined : BROKEN);
+    },
+  );
 
   test.each([() => false, () => undefined, () => Promise.resolve([]), () => [{}]])(
     "is rejected if its check is %s",
@@ -150,7 +153,7 @@ function project(holds: boolean, files: Readonly<Record<string, string>> = {}): 
   return cwd;
 }
 
-describe.each([true, false])("on the command line (holds: %s)", (holds) => {
+describe.each([true, false])("a custom check on the command line (holds: %s)", (holds) => {
   test.each([
     ["run ./tiny.json --policy abd --invariant ./claim.mjs", BROKEN],
     ["run ./listing.json --policy abd", BROKEN],
@@ -177,7 +180,7 @@ describe.each([true, false])("on the command line (holds: %s)", (holds) => {
   });
 });
 
-test("a search that cannot check an invariant rejects it", async () => {
+test("run races rejects --invariant, which it cannot check", async () => {
   const { code, stderr } = await cli(
     "run races --system ./plain.sim.ts --invariant ./claim.mjs --workers 1".split(" "),
     { cwd: project(false) },

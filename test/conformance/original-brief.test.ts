@@ -50,7 +50,7 @@ describe("Distributed Cache", () => {
     expect(events).toHaveLength(0); // No errors during normal operation
   });
 
-  it("and does so when a node really fails", async () => {
+  it("still returns a value after one node has stopped", async () => {
     const clock = createControlledClock(0);
     const cache = distributedCache(clock);
     await cache.set("key1", "value1", 60000);
@@ -60,7 +60,7 @@ describe("Distributed Cache", () => {
   });
 });
 
-it("demonstrateDistributedCache", async () => {
+it("the demonstration program stores and reads values and records them in the audit log", async () => {
   const clock = createControlledClock(0);
   const cache = distributedCache(clock);
 

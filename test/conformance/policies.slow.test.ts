@@ -65,8 +65,8 @@ async function calmCluster(
   };
 }
 
-describe.each(ways)("policy $name, in $durability", ({ policy, durability }) => {
-  test("is described by data", () => {
+describe.each(ways)("policy $name with $durability durability", ({ policy, durability }) => {
+  test("has a valid name, summary, fault budget and list of guarantees", () => {
     expect(policy.name).toMatch(/^[a-z][a-z0-9-]*$/);
     expect(policy.summary.length).toBeGreaterThan(20);
     expect(policy.faultBudget.summary).not.toBe("");
@@ -80,7 +80,7 @@ describe.each(ways)("policy $name, in $durability", ({ policy, durability }) => 
     expect(new Set(policy.promises).size).toBe(policy.promises.length);
   });
 
-  test("in a calm cluster, the writer reads what it wrote, and so does a node that asks for the first time", async () => {
+  test("without faults, a written value is read by the writer and by any other node", async () => {
     for (const reader of NODES) {
       const { caches } = await calmCluster(policy, durability);
       await caches.get("n1")?.set("k", { value: reader });
@@ -90,7 +90,7 @@ describe.each(ways)("policy $name, in $durability", ({ policy, durability }) => 
     }
   });
 
-  test("a value expires where it was written", async () => {
+  test("a value expires after its TTL on the node that wrote it", async () => {
     const { clock, caches } = await calmCluster(policy, durability);
     await caches.get("n2")?.set("k", "v", 5000);
     clock.advanceBy(4999);
@@ -132,13 +132,13 @@ describe.each(ways)("policy $name, in $durability", ({ policy, durability }) => 
   });
 });
 
-describe("messages for one operation, N = 3", () => {
+describe("message count per operation with N = 3 replicas", () => {
   const owners = createPlacement({ nodes: NODES, replication: 3 }).ownersOf("k");
   const owner = owners[0] as string;
   const other = NODES.find((name) => !owners.includes(name)) as string;
   const byName = (name: string) => policies.find((policy) => policy.name === name) as Policy;
 
-  test("abd: set 4N and get 2N from a node that owns nothing; one replica less from an owner", async () => {
+  test("abd: a set costs 4N and a get 2N from a non-replica; N - 1 replaces N on a replica", async () => {
     const { caches, count } = await calmCluster(byName("abd"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(12);
     expect(await count(async () => caches.get(other)?.get("k"))).toBe(6);
@@ -148,7 +148,7 @@ describe("messages for one operation, N = 3", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test("async-primary: 2 to its primary, and 2(N-1) in the background for each write", async () => {
+  test("async-primary: 2 to reach the primary, plus 2(N-1) in the background for a write", async () => {
     const { caches, count } = await calmCluster(byName("async-primary"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(2 + 4);
     expect(await count(async () => caches.get(other)?.get("k"))).toBe(2);
@@ -158,7 +158,7 @@ describe("messages for one operation, N = 3", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(0);
   });
 
-  test("paxos: 4N for a first change, 2N for the next one and for a get; one replica less from an owner", async () => {
+  test("paxos: 4N for a first write, 2N for the next write or a get; N - 1 replaces N on a replica", async () => {
     const { caches, count } = await calmCluster(byName("paxos"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(12);
     expect(await count(async () => caches.get(other)?.set("k", 2))).toBe(6);
@@ -169,7 +169,7 @@ describe("messages for one operation, N = 3", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test("paxos: a compare-and-set costs as much as a set; another version is found by its first question", async () => {
+  test("paxos: a compare-and-set costs as much as a set, or one round if the version differs", async () => {
     const { caches, count } = await calmCluster(byName("paxos"));
     expect(await count(async () => caches.get(owner)?.compareAndSet("k", null, 1))).toBe(8);
     expect(await count(async () => caches.get(owner)?.compareAndSet("k", null, 2))).toBe(4);
@@ -182,7 +182,7 @@ describe("messages for one operation, N = 3", () => {
     { name: "quorum", load: 6 + 6, touch: 6 + 6 },
     { name: "async-primary", load: 2 + 2 + 4, touch: 2 + 4 },
     { name: "paxos", load: 6 + 12, touch: 6 },
-  ])("$name: $load for a load and $touch for a touch from a node that owns nothing", async (each) => {
+  ])("$name: $load for a getOrLoad and $touch for a touch from a non-replica", async (each) => {
     const { caches, count } = await calmCluster(byName(each.name));
     const cache = caches.get(other);
     expect(await count(async () => cache?.getOrLoad("k", () => 1))).toBe(each.load);
@@ -198,7 +198,7 @@ describe("messages for one operation, N = 3", () => {
   });
 
   test.each([{}, { read: 1, write: 3 }, { read: 3, write: 1 }])(
-    "quorum with %o: 2N for anything from a node that owns nothing; one replica less from an owner",
+    "quorum with %o: 2N for a get, set or delete from a non-replica",
     async (parameters) => {
       const { caches, count } = await calmCluster(byName("quorum"), "memory", parameters);
       expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(6);
@@ -208,20 +208,23 @@ describe("messages for one operation, N = 3", () => {
     },
   );
 
-  test("quorum: one replica less from an owner", async () => {
+  test("quorum: 2(N-1) for a get or set on a replica", async () => {
     const { caches, count } = await calmCluster(byName("quorum"));
     expect(await count(async () => caches.get(owner)?.set("k", 2))).toBe(4);
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test.each(["abd", "quorum"])("%s, hedged: a get asks only as many as it needs, 2R", async (name) => {
-    const { caches, count } = await calmCluster(byName(name), "memory", { hedge: 95 });
-    await count(async () => caches.get(other)?.set("k", 1));
-    expect(await count(async () => caches.get(other)?.get("k"))).toBe(4);
-    expect(await count(async () => caches.get(owner)?.get("k"))).toBe(2);
-  });
+  test.each(["abd", "quorum"])(
+    "%s with hedging: a get contacts only R replicas, which costs 2R",
+    async (name) => {
+      const { caches, count } = await calmCluster(byName(name), "memory", { hedge: 95 });
+      await count(async () => caches.get(other)?.set("k", 1));
+      expect(await count(async () => caches.get(other)?.get("k"))).toBe(4);
+      expect(await count(async () => caches.get(owner)?.get("k"))).toBe(2);
+    },
+  );
 
-  test("naive: set 2N; get none for a local copy, 2 for each peer asked", async () => {
+  test("naive: 2N for a set, 0 for a local get, and 2 for each peer that a get queries", async () => {
     const { caches, count } = await calmCluster(byName("naive"));
     expect(await count(async () => caches.get("n1")?.set("k", 1))).toBe(6);
     expect(await count(async () => caches.get("n1")?.get("k"))).toBe(0);

@@ -8,7 +8,7 @@ import { systems } from "../../sim/cache/index.ts";
 const registry = { systems, invariants };
 const files = regressionStore("scenarios/regressions").files();
 
-test("there are regressions, of failures that must stay and of mistakes that must not come back", () => {
+test("the regression plans include both expected failures and expected passes", () => {
   const kinds = files.map((file) => {
     const loaded = readRegression(file, registry);
     return loaded.ok ? loaded.value.regression.expected : loaded.problems;
@@ -16,7 +16,7 @@ test("there are regressions, of failures that must stay and of mistakes that mus
   expect(new Set(kinds)).toEqual(new Set(["fails", "passes"]));
 });
 
-test("a regression whose only fault waits for a step in vain tests nothing", async () => {
+test("a regression plan fails if its only fault's trigger step never occurs", async () => {
   const loaded = readRegression("scenarios/regressions/a-lock-is-proposed-and-outbid.json", registry);
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
   const faults = loaded.value.faults.flatMap(({ when, ...fault }) =>
@@ -28,12 +28,15 @@ test("a regression whose only fault waits for a step in vain tests nothing", asy
   });
 });
 
-describe("the regression", () => {
-  test.each(files.map((file) => [basename(file, ".json"), file]))("%s ends as it has to", async (_, file) => {
-    const loaded = readRegression(file, registry);
-    if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
-    const { isAsExpected, summary, notApplied } = await replayRegression(loaded.value, registry);
-    expect({ isAsExpected, summary }).toMatchObject({ isAsExpected: true });
-    expect(notApplied).toEqual([]);
-  });
+describe("the regression plan", () => {
+  test.each(files.map((file) => [basename(file, ".json"), file]))(
+    "%s has its expected outcome",
+    async (_, file) => {
+      const loaded = readRegression(file, registry);
+      if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
+      const { isAsExpected, summary, notApplied } = await replayRegression(loaded.value, registry);
+      expect({ isAsExpected, summary }).toMatchObject({ isAsExpected: true });
+      expect(notApplied).toEqual([]);
+    },
+  );
 });

@@ -39,17 +39,22 @@ test.each([
     ["localhost"],
     "does not match",
   ],
-])("whoever is called shows a certificate for %s", async (_name, tls, peerNames, outcome) => {
-  const sockets = createNodeSockets({ tls, peerNames });
-  const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) => connection.destroy());
-  onTestFinished(() => listener.close());
-  const called = sockets
-    .connect(listener.endpoint)
-    .then((connection) => (connection.destroy(), "taken"), String);
-  expect(await called).toContain(outcome);
-});
+])(
+  "a TLS client accepts or rejects, as configured, a server certificate for %s",
+  async (_name, tls, peerNames, outcome) => {
+    const sockets = createNodeSockets({ tls, peerNames });
+    const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) =>
+      connection.destroy(),
+    );
+    onTestFinished(() => listener.close());
+    const called = sockets
+      .connect(listener.endpoint)
+      .then((connection) => (connection.destroy(), "taken"), String);
+    expect(await called).toContain(outcome);
+  },
+);
 
-test("whoever shows no certificate is not listened to where one is asked for", async () => {
+test("a mutual TLS listener rejects a client without a certificate", async () => {
   const heard: string[] = [];
   const listener = await createNodeSockets({ tls: TEST_IDENTITY }).listen(
     { host: "127.0.0.1", port: 0 },
@@ -68,7 +73,7 @@ test("whoever shows no certificate is not listened to where one is asked for", a
 test.each([
   ["a machine that accepts and says nothing more", { tls: TEST_IDENTITY }],
   ["a proxy that does", {}],
-])("a connection is not left open to %s", async (_name, options) => {
+])("connect times out and closes its socket to %s", async (_name, options) => {
   const ended: Promise<void>[] = [];
   const silent = createServer((socket) => {
     ended.push(new Promise((resolve) => socket.on("error", () => {}).once("close", () => resolve())));
@@ -84,7 +89,7 @@ test.each([
   silent.close();
 });
 
-test("a proxy that is down does not say that nobody listens behind it", async () => {
+test("a proxy that is down is reported as unreachable, not as a refusal by the target", async () => {
   const former = await createNodeSockets().listen({ host: "127.0.0.1", port: 0 }, () => {});
   await former.close();
   const connecting = createNodeSockets({ proxy: former.endpoint }).connect({ host: "n2", port: 7400 });
@@ -95,7 +100,7 @@ test("a proxy that is down does not say that nobody listens behind it", async ()
 test.each([
   ["ends at once, as a check of the port does", { connectMs: 60_000 }, true],
   ["says nothing", { connectMs: 10 }, false],
-])("a listener for TLS keeps no connection of a caller that %s", async (_name, options, ends) => {
+])("a TLS listener closes the connection of a client that %s", async (_name, options, ends) => {
   const sockets = createNodeSockets({ ...options, tls: TEST_IDENTITY });
   const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) => connection.destroy());
   onTestFinished(() => listener.close());
@@ -104,7 +109,7 @@ test.each([
   await new Promise((resolve) => caller.resume().once("close", resolve));
 });
 
-test("a connection is closed that is destroyed while its end is being sent", async () => {
+test("destroying a connection while end() is in progress closes it without an error", async () => {
   const sockets = createNodeSockets();
   const listener = await sockets.listen({ host: "127.0.0.1", port: 0 }, (connection) =>
     connection.open({ onBytes() {}, onClose() {} }),

@@ -9,7 +9,7 @@ import { loadedScenario, sampledPairs } from "../support/scenario-files.ts";
 const REPEATED_HITS = { scenario: "protocol-crashes", policy: "paxos" };
 
 test.each([...sampledPairs(33), REPEATED_HITS])(
-  "of the cache ($scenario, $policy) each choice can be addressed by itself",
+  "every random choice of a cache run has a unique name ($scenario, $policy)",
   async ({ scenario, policy }) => {
     const registry = { systems: [cacheSystem], invariants };
     const drawn = planOf(registry, { scenario: loadedScenario(scenario), policy }, 1);

@@ -22,16 +22,16 @@ function replayFile(file: string) {
 // A hash that changed means that some run behaves differently. If that was the purpose of a change, write the
 // hashes anew with `npm run golden` and give the reason in the commit. CI compares them on every supported Node.
 describe("golden plans", () => {
-  test("each have a hash", () => {
+  test("each have a recorded trace hash", () => {
     expect(Object.keys(golden)).toEqual(files);
     expect(files.length).toBeGreaterThanOrEqual(12);
   });
 
-  test.each(files)("%s has the same hash as ever", async (file) => {
+  test.each(files)("%s reproduces its recorded trace hash", async (file) => {
     expect((await replayFile(file)).traceHash).toBe(golden[file]);
   });
 
-  test("are compared between Node versions plan by plan, with both hashes of each that differs", async () => {
+  test("compareHashes lists each plan whose hash differs, is missing or is new", async () => {
     const { compareHashes } = (await import(
       new URL("../../.ci/compare-hashes.js", import.meta.url).href
     )) as {
@@ -47,7 +47,7 @@ describe("golden plans", () => {
     ]);
   });
 
-  test.runIf(isFull)("leave nothing behind: after others they have the same hashes", async () => {
+  test.runIf(isFull)("keep their hashes when replayed again in reverse order", async () => {
     const some = files.toReversed().filter((_file, index) => index % 3 === 0);
     for (const file of some) expect((await replayFile(file)).traceHash).toBe(golden[file]);
   });

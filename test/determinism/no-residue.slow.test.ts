@@ -55,7 +55,7 @@ describe.each(pairs)("$scenario $policy", (pair) => {
   const plan = planFor(pair);
   const neighbour = planFor(pairs.at(pairs.indexOf(pair) - 1) as Pair);
 
-  test("has the same trace hash first, and after its neighbour and runs that were cut off", async () => {
+  test("has the same trace hash before and after other runs, including aborted ones", async () => {
     const before = await hashOf(plan);
     // A run with terms ends long before the time that its plan allows.
     const { virtualMs } = (await run(neighbour, optionsOf(neighbour))).statistics;

@@ -209,7 +209,7 @@ describe.each(pages)("%s", (page) => {
   const shown = steps.flatMap((step) => (step.kind === "output" ? step.lines : []));
   const columns = shown.some((line) => line.length > 100) ? 120 : 100;
 
-  test.runIf(isFull || !COSTLY.has(page))("prints what it shows", async () => {
+  test.runIf(isFull || !COSTLY.has(page))("shows the output that its commands really print", async () => {
     let last: Ended | "real" | null = null;
     // Only this page's project has tests to record.
     const runsEverything = page === "docs/simulator/existing-tests.md";
@@ -232,7 +232,7 @@ describe.each(pages)("%s", (page) => {
     }
   });
 
-  test("has scenarios that are read", async () => {
+  test("contains only scenarios that load", async () => {
     const files = scenariosOf(steps).map((text, index) => {
       writeFileSync(join(cwd, `shown-${index}.yaml`), text);
       return `shown-${index}.yaml`;
@@ -255,7 +255,7 @@ describe.each(pages)("%s", (page) => {
     expect(code, stderr).toBe(0);
   });
 
-  test("has histories that can be checked", async () => {
+  test("contains only histories that pass cache-sim check", async () => {
     for (const step of steps) {
       if (step.kind !== "history") continue;
       writeFileSync(join(cwd, "shown.jsonl"), step.text);
@@ -265,7 +265,7 @@ describe.each(pages)("%s", (page) => {
     }
   });
 
-  test("has programs that run", async () => {
+  test("contains only code samples that run without error", async () => {
     if (programOf(steps) === "") return;
     writeFileSync(
       join(cwd, "page.mjs"),

@@ -11,8 +11,8 @@ const decisions = readdirSync(join(root, "docs/decisions"))
   .filter((file) => file !== "README.md")
   .toSorted();
 
-describe("decisions", () => {
-  test("have a number each, which their title repeats", () => {
+describe("decision records", () => {
+  test("have unique numbers in their file names that match their titles", () => {
     const numbers = decisions.map((file) => Number(/^(\d{4})-[a-z0-9-]+\.md$/.exec(file)?.[1]));
     expect(new Set(numbers).size).toBe(decisions.length);
     const titles = decisions.map((file) => readFileSync(join(root, "docs/decisions", file), "utf8"));
@@ -57,7 +57,7 @@ function linksOf(page: string): { page: string; target: string; heading: string 
     });
 }
 
-test("all Markdown files link to files and headings that are there", () => {
+test("all Markdown links point to existing files and headings", () => {
   const anchors = new Map<string, Set<string>>();
   const dangling = markdownIn(".")
     .flatMap(linksOf)
@@ -71,7 +71,7 @@ test("all Markdown files link to files and headings that are there", () => {
   expect(dangling).toEqual([]);
 });
 
-test("the package has all that its README and its manual link to", () => {
+test("the npm package contains every file that its README and manual link to", () => {
   // In a copy without scripts, so that packing builds nothing while other tests run.
   const copy = mkdtempSync(join(tmpdir(), "packed-"));
   onTestFinished(() => rmSync(copy, { recursive: true }));
@@ -92,7 +92,7 @@ test("the package has all that its README and its manual link to", () => {
   expect(links.filter(({ target }) => !isPacked(target))).toEqual([]);
 });
 
-test("the page on test runners quotes the examples, which are run", () => {
+test("the code in test-runners.md is copied from tested examples", () => {
   const example = ["examples/partition.test.ts", "examples/services/shop.slow.test.ts"]
     .map((file) => readFileSync(join(root, file), "utf8"))
     .join("\n");
@@ -103,7 +103,7 @@ test("the page on test runners quotes the examples, which are run", () => {
   for (const quote of quotes) expect(example).toContain(quote.replaceAll(/^import .*\n/gm, "").trim());
 });
 
-test("the page on troubleshooting quotes messages that the simulator has", () => {
+test("every message quoted in troubleshooting.md exists in the source", () => {
   const source = readdirSync(join(root, "sim"), { recursive: true, encoding: "utf8" })
     .filter((file) => file.endsWith(".ts"))
     .map((file) => readFileSync(join(root, "sim", file), "utf8"))
@@ -122,7 +122,7 @@ test("the manual's index lists every page", () => {
   expect(pages.filter((page) => !listed.has(page))).toEqual([]);
 });
 
-test("the page on compatibility promises every entry point, and no other", () => {
+test("compatibility.md lists exactly the entry points in package.json", () => {
   const { name, exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const [, promise = ""] = proseOf("docs/compatibility.md").split(/^## .*$/m);
   const promised = [...promise.matchAll(/`(cache-sim[^`{]*)(?:\{(.+?)\})?`/g)].flatMap(
@@ -135,7 +135,7 @@ test("the page on compatibility promises every entry point, and no other", () =>
   );
 });
 
-test("the cache's reading path names only code that its files contain", () => {
+test("every identifier that src/README.md lists for a file occurs in that file", () => {
   const text = readFileSync(join(root, "src/README.md"), "utf8");
   const rows = [...text.matchAll(/^\|[^|]+\| `(\S+\.ts)` +\|(.+)$/gm)];
   expect(rows.length).toBeGreaterThan(10);
@@ -150,7 +150,7 @@ test("the cache's reading path names only code that its files contain", () => {
 describe("ARCHITECTURE.md", () => {
   const text = readFileSync(join(root, "ARCHITECTURE.md"), "utf8");
 
-  test("names files that are there", () => {
+  test("names only files that exist", () => {
     const named = [
       ...text.matchAll(/`((?:packages|src|sim|scenarios|studies|test|build|reports)\/[^`\s]*)`/g),
     ];

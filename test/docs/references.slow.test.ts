@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { execute, root } from "../support/cli.ts";
 
-test("the generated references are those of this build: otherwise `npm run docs`", async () => {
+test("the generated reference pages are up to date (fix with `npm run docs`)", async () => {
   const checked = await execute(process.execPath, ["build/reference.js", "--check"], { cwd: root });
   expect(checked).toMatchObject({ code: 0, stderr: "" });
 });

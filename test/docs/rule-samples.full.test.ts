@@ -46,7 +46,7 @@ describe.each([
 ])("%s", (scenario, services) => {
   const samples = samplesIn(`${scenario}.md`);
 
-  test("every sample has a service, and every service has a sample", () => {
+  test("every documented rule sample has a test service, and vice versa", () => {
     expect(samples.map(({ rule }) => rule)).toEqual(Object.keys(services));
   });
 
@@ -54,18 +54,21 @@ describe.each([
     const { bug = "", fix = "" } = samples.find((sample) => sample.rule === rule) ?? {};
     const buggy = serviceOf(bug, false);
 
-    test("the bug breaks this rule", async () => {
+    test("the buggy sample violates this rule", async () => {
       const { code, findings, stdout } = await search(scenario, avoidingLimit(buggy));
       expect(rulesOf(findings), stdout).toEqual([rule, ...(buggy.alsoBreaks ?? [])].sort());
       expect(code).toBe(1);
     });
 
     // When this fails because the search has improved, remove the limit from the service and from the page.
-    test.each(buggy.limit ? [buggy.limit.name] : [])("the search still misses %s", async () => {
-      expect(await search(scenario, buggy)).toMatchObject({ code: 0, findings: [] });
-    });
+    test.each(buggy.limit ? [buggy.limit.name] : [])(
+      "the search misses the bug in the documented limitation %s",
+      async () => {
+        expect(await search(scenario, buggy)).toMatchObject({ code: 0, findings: [] });
+      },
+    );
 
-    test("the fix passes a complete search", async () => {
+    test("the fixed sample passes a complete search", async () => {
       const service = avoidingLimit(serviceOf(fix, true));
       const { code, findings, warnings, tested, stdout } = await search(scenario, service);
       expect(findings).toEqual([]);

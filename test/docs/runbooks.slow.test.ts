@@ -120,7 +120,7 @@ afterAll(async () => {
   rmSync(cwd, { recursive: true });
 });
 
-test("lost node", async () => {
+test('the runbook "Lost node" restores a node that lost its disk', async () => {
   await loseDisk(AFFECTED);
   await follow(blocksOf("Lost node"));
   await expectOriginalData();
@@ -140,7 +140,7 @@ test("a member that starts without its cluster's settings fails, and leaves its 
   await expectOriginalData();
 });
 
-test("damaged log", async () => {
+test('the runbook "Damaged log" restores the data and keeps a copy of the damaged log', async () => {
   await stop(AFFECTED, "SIGKILL");
   const log = readFileSync(join(folderOf(AFFECTED), "log"));
   log.write("L", log.indexOf("latest"));
@@ -151,7 +151,7 @@ test("damaged log", async () => {
   await expectOriginalData();
 });
 
-test("full disk", async () => {
+test('the runbook "Full disk" makes writes succeed again', async () => {
   await write("SET", "other", "small");
   for (const node of ALL) writeFileSync(join(folderOf(node), "log.damaged-9"), Buffer.alloc(QUOTA_BYTES));
   expect(await send(SURVIVOR, "SET", "other", "x".repeat(200_000))).toMatch(/^-/);
@@ -161,7 +161,7 @@ test("full disk", async () => {
   await expectOriginalData();
 });
 
-test("backup and restore", async () => {
+test('the runbook "Backup and restore" restores the data after FLUSHALL', async () => {
   const blocks = blocksOf("Backup and restore");
   expect(await follow(blocks.slice(0, -1))).toContain("Restored 1 of 1");
   await expectOriginalData();
@@ -170,7 +170,7 @@ test("backup and restore", async () => {
   await expectOriginalData();
 });
 
-test("lost majority", async () => {
+test('the runbook "Lost majority" recovers the data from the one surviving node', async () => {
   await Promise.all([1, 2].map(loseDisk));
   for (const node of [1, 2]) start(node);
   await expect.poll(() => readiness(SURVIVOR)).toBe(503);

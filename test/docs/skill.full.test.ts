@@ -32,7 +32,7 @@ createServer(async (request, response) => {
 }).listen(3000);
 `;
 
-test("the commands of the skill lead from a project to a verified repair", async () => {
+test("the agent skill's commands set up a project, find its bug and verify the fix", async () => {
   const cwd = emptyFolder();
   const manifest = { name: "votes", type: "module", scripts: { start: "node server.js" } };
   writeFileSync(join(cwd, "package.json"), JSON.stringify(manifest));

@@ -15,7 +15,7 @@ test.each([
   ["run", runResultSchema],
   ["replay", storySchema],
   ["verify", verifyResultSchema],
-])("the schema of %s --json is published", async (command, source) => {
+])("the published schema of %s --json matches the source", async (command, source) => {
   const { $schema, ...schema } = z.toJSONSchema(source, { target: "draft-7" });
   const text = JSON.stringify({ $schema, title: `A result of cache-sim ${command}`, ...schema });
   await expect(await format(text, { parser: "json", printWidth: 110 })).toMatchFileSnapshot(
@@ -23,7 +23,7 @@ test.each([
   );
 });
 
-test("the skill keeps to https://agentskills.io/specification", () => {
+test("the agent skill's front matter and length follow https://agentskills.io/specification", () => {
   const frontMatter = z.strictObject({
     // As its folder is called.
     name: z.literal("cache-sim"),

@@ -6,7 +6,7 @@ import { HIDDEN, Secrets } from "../../sim/engine/text/secrets.ts";
 
 afterEach(() => void vi.unstubAllEnvs());
 
-describe("names and shapes", () => {
+describe("detecting secrets by field name and format", () => {
   test.each([
     '{"user":"ann","password":"%"}',
     '"{\\"refresh_token\\":\\"%\\"}"',
@@ -45,41 +45,41 @@ describe("names and shapes", () => {
     "getToken: ECONNREFUSED",
     "select * from users where token = $1 and password=?",
     "cannot reach postgres on port 5432 in test, true to redis 1",
-  ])("leaves %j", (text) => {
+  ])("leaves %j unchanged", (text) => {
     const env = { PGPASSWORD: "postgres", A_TOKEN: "true", B_KEY: "test", C_SECRET: "5432" };
     expect(new Secrets({ ...env, D_SECRET: "postgres123", E_SECRET: "redis1" }).hide(text)).toBe(text);
   });
 
-  test("in prose, only a value that looks generated follows a name", () => {
+  test('in prose, hides a word after "token" or "password" only if it looks generated', () => {
     expect(new Secrets().hide("the token Zq7dummy81 has a password problem")).toBe(
       `the token ${HIDDEN} has a password problem`,
     );
   });
 
-  test("a name counts for all that is nested below it", () => {
+  test("hides the values nested under a secret's field name", () => {
     const data = { token: { value: "abc", list: [{ old: "x" }], type: "Bearer" }, cvc: 123, name: "ann" };
     const token = { value: HIDDEN, list: [{ old: HIDDEN }], type: "Bearer" };
     expect(new Secrets().hideIn(data)).toEqual({ token, cvc: HIDDEN, name: "ann" });
   });
 
-  test("the password of a Basic header is known afterwards", () => {
+  test("hides the password of a Basic header in later text", () => {
     const secrets = new Secrets({ authorization: `Basic ${btoa("ann:hunter2")}` });
     expect(secrets.hide("wrong: hunter2")).toBe(`wrong: ${HIDDEN}`);
   });
 
-  test("a machine keeps its name if that is also a password", () => {
+  test("does not hide a machine name that contains a password", () => {
     const data = { password: "orders-db", machine: "orders-db-1" };
     expect(new Secrets(data, [data.machine]).hideIn(data)).toEqual({ ...data, password: HIDDEN });
   });
 
-  test("CACHE_SIM_SHOW_SECRETS=1 shows them", () => {
+  test("hides nothing with CACHE_SIM_SHOW_SECRETS=1", () => {
     vi.stubEnv("CACHE_SIM_SHOW_SECRETS", "1");
     const data = { cookie: "a=b", text: "password=hunter2" };
     expect(new Secrets().hideIn(data)).toEqual(data);
   });
 });
 
-describe("a known value", () => {
+describe("a known secret", () => {
   const VALUE = `Zq7 d/u+m"m'y<&>ü\\%41?~~Value81`;
   const hide = (text: string, token = VALUE): string => new Secrets({ token }).hideKnown(text);
 
@@ -102,7 +102,7 @@ describe("a known value", () => {
     expect(hide(`before ${encode(VALUE)} after`)).toBe(`before ${HIDDEN} after`);
   });
 
-  test.each(["", "a", "a:", "ann:"])("is hidden in base64 behind %j", (user) => {
+  test.each(["", "a", "a:", "ann:"])("is hidden in base64 after the prefix %j", (user) => {
     for (const encoding of ["base64", "base64url"] as const)
       expect(hide(Buffer.from(user + VALUE).toString(encoding))).toMatch(/^.{0,6}\[hidden\].{0,3}$/);
   });
@@ -117,13 +117,13 @@ describe("a known value", () => {
     expect(hide(text, "Zq7dummyValue81andMore2024")).toBe(shown);
   });
 
-  test("is hidden behind a sign that looks like an escape", () => {
+  test("is hidden after a % or backslash that looks like an escape sequence", () => {
     expect(hide("like '%41bc9xyz%'", "41bc9xyz")).toBe(`like '%${HIDDEN}%'`);
     expect(JSON.parse(hide(JSON.stringify("\nabc9xyz"), "nabc9xyz"))).toBe(HIDDEN);
   });
 });
 
-test("only what is plainly a setting is one", () => {
+test("isSetting accepts only variables that are clearly not secrets", () => {
   const settings = {
     PORT: "3000",
     NODE_ENV: "development",
@@ -143,7 +143,7 @@ test("only what is plainly a setting is one", () => {
   expect(Object.fromEntries(all.filter(([name, value]) => isSetting(name, value)))).toEqual(settings);
 });
 
-test("an id of MongoDB is secret only under the name of a secret", () => {
+test("a MongoDB ObjectId is hidden only under a secret's field name", () => {
   const id = { $oid: "6955b903e83d20da05d2a65f" };
   const error = { keyValue: { wallet: id } };
   expect(new Secrets().hideIn(error)).toEqual(error);
@@ -160,7 +160,7 @@ test.each([
   ['{"password":"Zq8…vLw0p"}', '{"password":"[hidden]"}'],
   ['{"password":"Zq8 vLw0p', '{"password":"[hidden]'],
   ['{"password":"[hidd… → {"n":1}', '{"password":"[hidden]… → {"n":1}'],
-])("a shortened value keeps its end: %j", (text, shown) => {
+])("hiding a truncated secret keeps the text after it, and is idempotent: %j", (text, shown) => {
   const secrets = new Secrets();
   expect([secrets.hide(text), secrets.hide(shown)]).toEqual([shown, shown]);
 });

@@ -20,24 +20,24 @@ describe("the name of a fuzzer", () => {
     };
   }
 
-  test("belongs to one fuzzer", () => {
+  test("is unique: 208 names map to 208 different fuzzers", () => {
     const fuzzers = new Set(FUZZER_NAMES.map((name) => NAMED_FUZZERS[name]));
     expect(fuzzers.size).toBe(208);
   });
 
-  test("chooses the check of an operation, and its violation has it", async () => {
+  test("selects the fuzzer that an edge operation runs, and appears in its violation", async () => {
     vi.spyOn(NAMED_FUZZERS, "takeovers").mockReturnValue("nobody leads");
     const { violations } = await outcomeOf(planWith("takeovers"), () => ({}));
     expect(JSON.stringify(violations)).toContain("nobody leads (edge check takeovers)");
   });
 
-  test("may be missing: the operation then draws the check that it drew in earlier releases", async () => {
+  test("may be omitted, and the operation then draws from the same list as earlier releases", async () => {
     expect(createHash("sha256").update(DEFAULT_EDGES.join()).digest("hex")).toMatch(/^cf21f7091014262f/);
     vi.spyOn(NAMED_FUZZERS, "late-giver").mockReturnValue("too late");
     expect(await runNamedFuzzer((count) => count - 1)).toBe("too late (edge check late-giver)");
   });
 
-  test("is refused if no check has it", () => {
+  test("is rejected with a suggestion if unknown", () => {
     expect(problemsOf(planWith("takeovers").operations)).toEqual([]);
     expect(problemsOf(planWith("takeover").operations)).toMatchObject([
       {
@@ -71,11 +71,11 @@ describe("the bundle entry of the fuzzers", () => {
   /** The test cluster has this text, in whichever file the bundler has put it. */
   const hasFuzzers = (code: string): boolean => code.includes("in a small cluster with");
 
-  test("is not loaded by a run without edge, own or model", async () => {
+  test("is not loaded by a run without the fuzzing operations edge, own or model", async () => {
     expect(hasFuzzers(await loadedFor("lock"))).toBe(false);
   });
 
-  test("is loaded by a run with one of them", async () => {
+  test("is loaded by a run with an edge operation", async () => {
     expect(hasFuzzers(await loadedFor("edge"))).toBe(true);
   });
 });

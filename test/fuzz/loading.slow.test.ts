@@ -5,7 +5,7 @@ import { amount } from "../support/depth.ts";
 
 fuzz(LOADING_FUZZERS, amount(1, 2));
 
-test("a caller that has waited for a load that turns out too old may share a later one", async () => {
+test("the load-callers fuzzer allows a caller to share a later load after waiting for a stale one", async () => {
   // The last of these runs draws that case.
   expect(await findFailure(LOADING_FUZZERS["load-callers"], { seed: 270_102, runs: 47 })).toBeNull();
 });

@@ -5,7 +5,7 @@ import { emptyFolder, execute, root } from "../support/cli.ts";
 import { cpuMsByFile } from "../support/cpu-time/by-file.ts";
 import { isFull } from "../support/depth.ts";
 
-test("a test file gets the CPU time of its thread, and shares the rest with those that ran meanwhile", () => {
+test("a test file is charged its thread's CPU time, plus a share of the process's remaining time", () => {
   const threads: Record<string, number> = { a: 1, b: 2, c: 1 };
   const sample = (files: string[], totalMs: number, ...times: number[]) => ({
     files,
@@ -21,7 +21,7 @@ test("a test file gets the CPU time of its thread, and shares the rest with thos
 });
 
 test.runIf(isFull && process.platform === "linux")(
-  "the report counts a process for the file that has started it",
+  "the CPU time report charges a child process to the test file that started it",
   async () => {
     const folder = emptyFolder();
     // A server that stays, as those of other files do.

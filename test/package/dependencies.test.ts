@@ -28,7 +28,7 @@ function importsOf(file: string): string[] {
     .filter((name) => !name.startsWith(".") && !isBuiltin(name));
 }
 
-test("three packages are bundled beside pg_dump and Rolldown, and each is a dependency at that version, so that npm audit sees it", () => {
+test("each bundled package is also a dependency at the same version, so that npm audit sees it", () => {
   const { "@electric-sql/pglite-tools": tools, pg_dump: pgDump, rolldown, ...bundled } = bundledVersions();
   // As a dependency it would install PGlite for everyone.
   expect([tools, pgDump]).toEqual([devDependencies["@electric-sql/pglite-tools"], "19.0"]);
@@ -62,7 +62,7 @@ test("optional peers accept every version, so that npm leaves a project's older 
   expect(new Set(Object.values(peerDependencies))).toEqual(new Set(["*"]));
 });
 
-test("the native addons are those of the bundled Rolldown, which npm start installs too", () => {
+test("optionalDependencies are the native bindings of the pinned Rolldown version", () => {
   // The WebAssembly build has dependencies of its own, which npm would merge with a project's.
   const { "@rolldown/binding-wasm32-wasi": _, ...native } =
     manifestOf("node_modules/rolldown").optionalDependencies;

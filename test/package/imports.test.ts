@@ -131,8 +131,8 @@ const files = ["packages", "src", "sim", "scenarios", "test/fuzz"]
   .filter((file) => !file.includes("/test/") && !file.endsWith(".test.ts"));
 const imports: Graph = new Map(files.map((file) => [file, importsOf(file)]));
 
-describe("imports run one way", () => {
-  test("there is code to look at", () => {
+describe("the import structure", () => {
+  test("covers more than 30 source files", () => {
     expect(files.length).toBeGreaterThan(30);
   });
 
@@ -146,7 +146,7 @@ describe("imports run one way", () => {
     expect(files.filter((file) => layerOf(file) === undefined)).toEqual([]);
   });
 
-  test("no file imports from a layer that it may not know", () => {
+  test("no file imports from a layer that its own layer may not depend on", () => {
     const wrong = [...imports].flatMap(([file, all]) => {
       const layer = layerOf(file) ?? "";
       const allowed = [layer, ...(MAY_IMPORT[layer] ?? [])];
@@ -163,7 +163,7 @@ describe("imports run one way", () => {
     expect(shortestCycle(imports).join("\n  imports ")).toBe("");
   });
 
-  test("of several cycles, the shortest is named", () => {
+  test("shortestCycle returns the shortest of several cycles", () => {
     const graph = { a: ["b"], b: ["c", "leaf"], c: ["a", "d"], d: ["e"], e: ["d"], leaf: [] };
     expect(shortestCycle(new Map(Object.entries(graph)))).toEqual(["d", "e", "d"]);
   });
@@ -174,11 +174,11 @@ test("every entry point draws its plans through preparePlan", () => {
   expect(drawing).toEqual(["sim/engine/registry/prepare-plan.ts"]);
 });
 
-describe("the cache is one system among others", () => {
+describe("the generic simulator layers", () => {
   /** Data of production clusters that were caches. */
   const CREDITED = "sim/engine/plan/scenario/twitter-clusters.ts";
 
-  test("and no layer before its own speaks of it", () => {
+  test("do not mention the cache", () => {
     const rooms = files.filter(
       (file) => /^sim\/(?!cache|cli|services\/(init|nodejs))/.test(file) && file !== CREDITED,
     );
@@ -200,7 +200,7 @@ describe("code that runs in a simulation", () => {
     /^(packages|src|test\/fuzz|sim\/cache|sim\/engine\/(kernel|world|contract|plan|run|check))\//.test(file),
   );
 
-  test("uses no power operator: its bits differ between Node versions", () => {
+  test("does not use the ** operator, whose results differ between Node versions", () => {
     const withoutComments = (text: string) => text.replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*/g, "");
     const wrong = deterministic.filter((file) => {
       const code = withoutComments(sourceOf(file));
@@ -211,7 +211,7 @@ describe("code that runs in a simulation", () => {
 });
 
 describe("file names", () => {
-  test("are in kebab case and say what is inside", () => {
+  test("are in kebab case, and never utils, common, misc or helpers", () => {
     const names = files.map((file) => file.split("/").at(-1) as string);
     expect(names.filter((name) => !/^[a-z0-9]+(-[a-z0-9]+)*(\.d)?\.ts$/.test(name))).toEqual([]);
     expect(names.filter((name) => /^(utils?|common|misc|helpers?)\.ts$/.test(name))).toEqual([]);

@@ -93,12 +93,12 @@ describe("the linter, in code that runs in a simulation,", () => {
 
   const fileOf = (place: string, index: number): string => `${place}/planted-${index}.ts`;
 
-  test.each(FOLDERS)("complains about each way to the real world (%s)", (place) => {
+  test.each(FOLDERS)("reports every planted use of a nondeterministic API (%s)", (place) => {
     const missed = PLANTED.filter((_line, index) => !complained.has(fileOf(place, index)));
     expect(missed).toEqual([]);
   });
 
-  test("has nothing against what is the same in every run", () => {
+  test("accepts deterministic code", () => {
     expect(FOLDERS.filter((place) => complained.has(fileOf(place, PLANTED.length)))).toEqual([]);
   });
 });

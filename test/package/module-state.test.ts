@@ -196,8 +196,8 @@ function stateOf(file: string): string[] {
   });
 }
 
-describe("state that outlives a run", () => {
-  test("is known, each piece with the reason why no run sees what another left in it", () => {
+describe("module-level mutable state", () => {
+  test("matches the list of known cases, each with the reason it is safe", () => {
     const found = FOLDERS.flatMap((folder) =>
       readdirSync(join(root, folder), { recursive: true, withFileTypes: true })
         .filter((entry) => entry.isFile() && entry.name.endsWith(".ts"))
@@ -209,17 +209,14 @@ describe("state that outlives a run", () => {
     expect(Object.keys(KNOWN).filter((state) => !found.includes(state))).toEqual([]);
   });
 
-  test.each(["abd", "naive"])(
-    "is not moved by a run under %s: the next number is the next",
-    async (policy) => {
-      const numberOf = (id: string): number => Number(/\d+$/.exec(id)?.[0]);
-      const before = [standaloneId("fiber"), createProcessId()].map(numberOf);
-      const registry = { systems: [cacheSystem], invariants };
-      const plan = planOf(registry, { scenario: loadedScenario("crash-restart"), policy }, 1);
-      const { statistics } = await run(plan, { system: cacheSystem, invariants });
-      expect(statistics.crashCount).toBeGreaterThan(0);
-      const after = [standaloneId("fiber"), createProcessId()].map(numberOf);
-      expect(after).toEqual(before.map((number) => number + 1));
-    },
-  );
+  test.each(["abd", "naive"])("such as id counters is not advanced by a run under %s", async (policy) => {
+    const numberOf = (id: string): number => Number(/\d+$/.exec(id)?.[0]);
+    const before = [standaloneId("fiber"), createProcessId()].map(numberOf);
+    const registry = { systems: [cacheSystem], invariants };
+    const plan = planOf(registry, { scenario: loadedScenario("crash-restart"), policy }, 1);
+    const { statistics } = await run(plan, { system: cacheSystem, invariants });
+    expect(statistics.crashCount).toBeGreaterThan(0);
+    const after = [standaloneId("fiber"), createProcessId()].map(numberOf);
+    expect(after).toEqual(before.map((number) => number + 1));
+  });
 });

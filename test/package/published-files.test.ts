@@ -14,7 +14,7 @@ const isPublished = (path: string): boolean =>
       `${path}/`.startsWith(`${entry}/`) || entry === `${posix.dirname(path)}/*${posix.extname(path)}`,
   );
 
-test("the package has the scenario of each planted bug, which cache-sim bugs reads", () => {
+test("the package contains the scenario of each seeded bug, which cache-sim bugs reads", () => {
   const paths = new Set(bugs.map(({ scenario }) => `scenarios/${scenario}.yaml`));
   expect(paths).toContain("scenarios/bugs/cut-off.yaml");
   expect([...paths].filter((path) => !isPublished(path))).toEqual([]);

@@ -50,7 +50,7 @@ function repository(listed = LISTED) {
   return { release, commit };
 }
 
-test("every test file runs once for each commit, except those of third-party applications", async () => {
+test("the release check runs every test file once per commit, except third-party application tests", async () => {
   const { release, commit } = repository();
   const first = await release();
   expect(first).toMatchObject({ code: 0, ran: FILES.toSorted() });
@@ -60,7 +60,7 @@ test("every test file runs once for each commit, except those of third-party app
   expect(await release()).toMatchObject({ code: 0, ran: FILES.toSorted() });
 });
 
-test("a second call repeats only the batch that failed, and reports it as unreliable", async () => {
+test("a second release check reruns only the failed batch, and reports its earlier failure", async () => {
   const { release } = repository();
   expect(await release("exit 1")).toMatchObject({ code: 1, ran: FILES.toSorted() });
   const { code, ran, stdout } = await release();
@@ -74,13 +74,13 @@ test.each([
   ["a batch is killed", "kill -9 $PPID"],
   ["a batch ends with 0 before its summary", "exit 0"],
   ["a file is edited during the check", "echo edit >source"],
-])("the check fails if %s", async (_name, mishap) => {
+])("the release check fails if %s", async (_name, mishap) => {
   const { code, stdout } = await repository().release(mishap);
   expect(code).toBe(1);
   expect(stdout).toContain("tests-2 did not pass");
   expect(stdout).not.toContain("can be released");
 });
 
-test("the check fails if Vitest lists no files", async () => {
+test("the release check fails if Vitest lists no files", async () => {
   expect(await repository([]).release()).toMatchObject({ code: 1, ran: [] });
 });

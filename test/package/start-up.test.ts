@@ -19,7 +19,7 @@ function loadedWith(file: string, loaded = new Set<string>()): Set<string> {
   return loaded;
 }
 
-test("help and usage errors wait for no schema, no cache and no world", () => {
+test("the CLI entry point loads fewer than 70 modules, and no fault, scenario, check or trace code", () => {
   const loaded = [...loadedWith("sim/cli/main.ts")];
   expect(loaded).toContain("sim/cli/routes/run.ts");
   expect(loaded.filter((name) => !/^(?:sim|node:)/.test(name))).toEqual(["@stricli/core", "seedrandom"]);

@@ -101,7 +101,7 @@ test.each([
   'expect(found?.text ?? "").not.toContain("secret")',
   "expect(found?.count === 3).toBe(false)",
   "expect(found?.count !== 3).toBe(true)",
-])("%s is vacuous", (line) => {
+])("%s is reported as a vacuous assertion", (line) => {
   expect(vacuousLines("planted.ts", `\n${line};`)).toEqual(["planted.ts:2"]);
 });
 
@@ -113,7 +113,7 @@ test.each([
   "expect(found?.count ?? 0).toBeGreaterThan(0)",
   "expect(found?.count === 3).toBe(true)",
   "expect(found.find(isNew)).toBeUndefined()",
-])("%s can fail", (line) => {
+])("%s is not reported as a vacuous assertion", (line) => {
   expect(vacuousLines("planted.ts", line)).toEqual([]);
 });
 

@@ -13,11 +13,14 @@ test.each<[string, Knowledge, Command, number | "new process"]>([
   ["the same project in another test file", "services", [["/b"], "two"], "new process"],
   ["a folder without services in another test file", "nothing", [["/b"], "two"], 3],
   ["no folder in another test file", "secrets", [[], "two"], 3],
-])("a process that stays gets %s", (_, knowledge, next, expected) => {
-  const projects = new Projects();
-  projects.enter(["/a"], "one");
-  projects.leave(["/a"], "services");
-  projects.enter(["/b"], "one");
-  projects.leave(["/b"], knowledge);
-  expect(projects.admits(...next) ? projects.enter(...next) : "new process").toBe(expected);
-});
+])(
+  "a reused CLI test process admits the next command or needs a new process: %s",
+  (_, knowledge, next, expected) => {
+    const projects = new Projects();
+    projects.enter(["/a"], "one");
+    projects.leave(["/a"], "services");
+    projects.enter(["/b"], "one");
+    projects.leave(["/b"], knowledge);
+    expect(projects.admits(...next) ? projects.enter(...next) : "new process").toBe(expected);
+  },
+);

@@ -20,7 +20,7 @@ test.runIf(hasLinter)("actionlint accepts the workflows of this repository", () 
   });
 });
 
-test("each night runs every step of .ci/full", () => {
+test("the nightly workflow runs every step of .ci/full", () => {
   const steps = [...read(".ci/full").matchAll(/^step_([\w-]+)\(\)/gm)].map(([, name]) => name);
   const nightly = parse(read(".github/workflows/nightly.yml")) as {
     jobs: { full: { strategy: { matrix: { step: string[] } } } };

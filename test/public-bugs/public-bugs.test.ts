@@ -33,7 +33,7 @@ const SYMPTOMS: Readonly<Record<string, RegExp>> = {
   "nedb-failed-sync": /did not catch 1 error: TypeError: .*'code'/,
 };
 
-test("the tables have all machine files", () => {
+test("every system file in examples/public-bugs is covered by a test case", () => {
   const files = readdirSync(join(root, "examples/public-bugs")).filter((file) => file.endsWith(".sim.ts"));
   const listed = [
     ...lines.map(({ file }) => file.split("/").at(-1)),
@@ -42,7 +42,7 @@ test("the tables have all machine files", () => {
   expect(new Set(listed)).toEqual(new Set(files));
 });
 
-test.each(plans)("the plan %s shows its defect, and passes without its fault", async (name) => {
+test.each(plans)("the plan %s reproduces its bug, and passes without its fault", async (name) => {
   const file = join(root, `examples/public-bugs/${name}.plan.json`);
   const { code, stdout } = await cli(["replay", file]);
   expect(code).toBe(1);
@@ -53,20 +53,17 @@ test.each(plans)("the plan %s shows its defect, and passes without its fault", a
   expect(await cli(["replay", calm])).toMatchObject({ code: 0 });
 });
 
-test.each(lines)(
-  "$name shows its defect first with seed $seed, and no repaired release does",
-  async (line) => {
-    const { scenario, file, isRepaired, seed } = line;
-    const cwd = scenarioFolder();
-    const report = join(cwd, "report.json");
-    const system = join(root, file);
-    const flags = ["--system", system, "--seeds", `1..${seed}`, "--output", `json=${report}`];
-    const { stdout } = await cli(["run", scenario, ...flags], { cwd });
-    // The package graphql is installed above these services, but none of them loads it.
-    expect(stdout).not.toContain("GraphQL");
-    const { rows } = JSON.parse(readFileSync(report, "utf8")) as Report;
-    expect(rows.flatMap(({ tally }) => tally.errors)).toEqual([]);
-    const first = rows.map(({ tally }) => Math.min(...tally.violations.map((violation) => violation.seed)));
-    expect(first).toEqual(isRepaired ? [seed, Number.POSITIVE_INFINITY] : [seed]);
-  },
-);
+test.each(lines)("$name first fails at seed $seed, and its fixed release, if any, passes", async (line) => {
+  const { scenario, file, isRepaired, seed } = line;
+  const cwd = scenarioFolder();
+  const report = join(cwd, "report.json");
+  const system = join(root, file);
+  const flags = ["--system", system, "--seeds", `1..${seed}`, "--output", `json=${report}`];
+  const { stdout } = await cli(["run", scenario, ...flags], { cwd });
+  // The package graphql is installed above these services, but none of them loads it.
+  expect(stdout).not.toContain("GraphQL");
+  const { rows } = JSON.parse(readFileSync(report, "utf8")) as Report;
+  expect(rows.flatMap(({ tally }) => tally.errors)).toEqual([]);
+  const first = rows.map(({ tally }) => Math.min(...tally.violations.map((violation) => violation.seed)));
+  expect(first).toEqual(isRepaired ? [seed, Number.POSITIVE_INFINITY] : [seed]);
+});

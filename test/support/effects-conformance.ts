@@ -24,7 +24,7 @@ export function describeEffects(
   store: ExpectedStore,
   observe: (store: StoreUnderTest) => Promise<Observed[]> = observeEffects,
 ): void {
-  describe(`effects on ${name}`, () => {
+  describe(`tracking data changes on ${name}`, () => {
     let seen: Observed;
     let again: Observed;
     beforeAll(async () => {
@@ -32,20 +32,23 @@ export function describeEffects(
     });
     const item = (id: number, text: string, count: number): Effect => ({ ...store.item(id, text), count });
 
-    test("an idle system has none, and taking them takes no time", () => {
+    test("reports no change for an idle system, and takes no virtual time", () => {
       expect([seen.idle, seen.idleUs]).toEqual([[], 0]);
     });
 
-    test("an insert is a row that came", () => {
+    test("reports an insert as one added row", () => {
       expect(seen.inserted).toEqual([item(2, "new", 1)]);
     });
 
-    test.runIf(store.isAppendOnly !== true)("an update is a row that went and one that came", () => {
-      expect(seen.updated).toEqual([item(1, "seed", -1), item(1, "changed", 1)]);
-      expect(seen.removed).toEqual([item(1, "changed", -1)]);
-    });
+    test.runIf(store.isAppendOnly !== true)(
+      "reports an update as a removed and an added row, and a delete as a removed row",
+      () => {
+        expect(seen.updated).toEqual([item(1, "seed", -1), item(1, "changed", 1)]);
+        expect(seen.removed).toEqual([item(1, "changed", -1)]);
+      },
+    );
 
-    test("rows of all kinds are plain JSON", () => {
+    test("reports rows of every data type as plain JSON", () => {
       const found = seen.churned.map(({ count, table, row, isTemporary }) => [
         count,
         table,
@@ -56,30 +59,30 @@ export function describeEffects(
       expect(found).toHaveLength(store.churned.length);
     });
 
-    test("an undo is exact, and is no effect", () => {
+    test("undo restores the exact data and is not itself reported as a change", () => {
       const undone = { isUndone: true, effects: [], dump: seen.dump };
       expect(seen.undos).toEqual([undone, undone]);
     });
 
     test.runIf(store.holds !== undefined)(
-      "uncommitted work is invisible, and its lock prevents an undo",
+      "does not report uncommitted work, whose lock prevents an undo",
       () => {
         expect(seen.held).toEqual({ effects: [], isUndone: store.holds === "no lock" });
       },
     );
 
-    test("a reboot puts all back, with an open transaction or after a crash, and ids repeat", () => {
+    test("a reboot restores the data and id sequences, even with an open transaction or after a crash", () => {
       const rebooted = { effects: [], dump: seen.dump, id: seen.id };
       expect(seen.reboots).toEqual([rebooted, rebooted]);
       expect(seen.churnedAgain).toBe(seen.churned.length + 1);
       expect(seen.endingCount).toBe(1);
     });
 
-    test.runIf(store.hasSequence)("a sequence gets a range of its own", () => {
+    test.runIf(store.hasSequence)("can move a sequence to a separate id range", () => {
       expect(seen.separatedId).toBe(100_000);
     });
 
-    test("a second run is the same", () => {
+    test("gives the same results in a second run", () => {
       expect(again).toEqual(seen);
     });
   });

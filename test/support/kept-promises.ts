@@ -46,7 +46,7 @@ export function testKeptPromises(
 ): void {
   describe.each(
     ways.map((way, place) => ({ ...way, place })).filter(({ policy }) => policy.promises.length > 0),
-  )("policy $name, in $durability, keeps its promises in", ({ policy, durability, place }) => {
+  )("policy $name with $durability durability keeps its guarantees in", ({ policy, durability, place }) => {
     const until = Object.entries(policy.promisesUntil ?? {});
     const declared = new Set<string>([...policy.promises, ...until.flatMap(([, promises]) => promises)]);
     const promised = invariants.filter(

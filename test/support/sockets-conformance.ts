@@ -122,8 +122,8 @@ export function describeSockets(name: string, { run, tellsResets = true }: Socke
     it(title, () => run(converse));
   };
 
-  describe(`${name} are Sockets`, () => {
-    conversation("carry what both sides say, in order", async (registry) => {
+  describe(`Sockets conformance of ${name}`, () => {
+    conversation("delivers data in order in both directions", async (registry) => {
       const { near, far, listener } = await connected(registry);
       near.say("one ");
       near.say("two");
@@ -136,7 +136,7 @@ export function describeSockets(name: string, { run, tellsResets = true }: Socke
       await listener.close();
     });
 
-    conversation("tell where the other side is", async (registry) => {
+    conversation("reports the remote address and port", async (registry) => {
       const { near, far, listener } = await connected(registry);
       expect(near.connection.remote).toEqual({ host: registry.host, port: listener.endpoint.port });
       expect(far.connection.remote.port).toBeGreaterThan(0);
@@ -146,22 +146,25 @@ export function describeSockets(name: string, { run, tellsResets = true }: Socke
       await listener.close();
     });
 
-    conversation("keep what comes before anybody reads", async ({ server, client, host }) => {
-      const { listener, accepted } = await accepting(server, host);
-      const connection = await client.connect({ host, port: listener.endpoint.port });
-      const far = await accepted;
-      far.write(new TextEncoder().encode("welcome"));
-      far.end();
-      const near = new Side(connection, false);
-      await near.hears("welcome");
-      await near.isTold("end");
-      near.connection.end();
-      await near.isTold("close");
-      expect(near.problem).toBeNull();
-      await listener.close();
-    });
+    conversation(
+      "buffers data that arrives before the connection is opened for reading",
+      async ({ server, client, host }) => {
+        const { listener, accepted } = await accepting(server, host);
+        const connection = await client.connect({ host, port: listener.endpoint.port });
+        const far = await accepted;
+        far.write(new TextEncoder().encode("welcome"));
+        far.end();
+        const near = new Side(connection, false);
+        await near.hears("welcome");
+        await near.isTold("end");
+        near.connection.end();
+        await near.isTold("close");
+        expect(near.problem).toBeNull();
+        await listener.close();
+      },
+    );
 
-    conversation("go on in one direction when the other has ended", async (registry) => {
+    conversation("keeps one direction open after the other has ended", async (registry) => {
       const { near, far, listener } = await connected(registry, false);
       near.say("question");
       near.connection.end();
@@ -175,7 +178,7 @@ export function describeSockets(name: string, { run, tellsResets = true }: Socke
       await listener.close();
     });
 
-    conversation("make the sender wait while nobody reads", async (registry) => {
+    conversation("applies backpressure while the reader is paused", async (registry) => {
       const { near, far, listener } = await connected(registry);
       far.connection.pause();
       const part = new Uint8Array(262_144);
@@ -192,7 +195,7 @@ export function describeSockets(name: string, { run, tellsResets = true }: Socke
       await listener.close();
     });
 
-    conversation("end both directions at once when destroyed", async (registry) => {
+    conversation("closes both sides when a connection is destroyed", async (registry) => {
       const { near, far, listener } = await connected(registry);
       near.say("hello");
       await far.hears("hello");
@@ -207,28 +210,34 @@ export function describeSockets(name: string, { run, tellsResets = true }: Socke
       await listener.close();
     });
 
-    conversation("say why nobody can be reached", async ({ server, client, host }) => {
-      const { listener } = await accepting(server, host);
-      const endpoint: Endpoint = { host, port: listener.endpoint.port };
-      await listener.close();
-      expect(await codeOf(client.connect(endpoint))).toBe("refused");
-      expect(await codeOf(client.resolve("nobody.invalid"))).toBe("unknown-host");
-    });
+    conversation(
+      'fails with "refused" for a closed port and "unknown-host" for an unknown name',
+      async ({ server, client, host }) => {
+        const { listener } = await accepting(server, host);
+        const endpoint: Endpoint = { host, port: listener.endpoint.port };
+        await listener.close();
+        expect(await codeOf(client.connect(endpoint))).toBe("refused");
+        expect(await codeOf(client.resolve("nobody.invalid"))).toBe("unknown-host");
+      },
+    );
 
-    conversation("listen on a port once, and again when it is free", async ({ server, host }) => {
-      const { listener } = await accepting(server, host);
-      const { endpoint } = listener;
-      expect(endpoint.host).toBe(host);
-      expect(await codeOf(server.listen(endpoint, (connection) => connection.destroy()))).toBe(
-        "address-in-use",
-      );
-      await listener.close();
-      const again = await server.listen(endpoint, (connection) => connection.destroy());
-      expect(again.endpoint).toEqual(endpoint);
-      await again.close();
-    });
+    conversation(
+      "rejects listening on a used port, and allows it once the port is free",
+      async ({ server, host }) => {
+        const { listener } = await accepting(server, host);
+        const { endpoint } = listener;
+        expect(endpoint.host).toBe(host);
+        expect(await codeOf(server.listen(endpoint, (connection) => connection.destroy()))).toBe(
+          "address-in-use",
+        );
+        await listener.close();
+        const again = await server.listen(endpoint, (connection) => connection.destroy());
+        expect(again.endpoint).toEqual(endpoint);
+        await again.close();
+      },
+    );
 
-    conversation("leave open what is open when nobody is accepted any more", async (registry) => {
+    conversation("keeps existing connections open after the listener closes", async (registry) => {
       const { near, far, listener } = await connected(registry);
       await listener.close();
       near.say("still here");

@@ -16,7 +16,7 @@ import { type Policy, policyNamed } from "../../src/index.ts";
 import { history, record } from "../engine/check/history-builder.ts";
 import { defined } from "../support/defined.ts";
 
-describe("the counts of a run", () => {
+describe("a run's evidence counts", () => {
   const run = record(
     history(
       "c2 get - 0..1",
@@ -55,7 +55,7 @@ describe("the counts of a run", () => {
     });
   });
 
-  test("follow the waivers of the fault budget, unless the caller enforces the invariant anyway", () => {
+  test("count operations beyond the fault budget as waived, unless the invariant is enforced", () => {
     expect(countsIn(overBudget)).toMatchObject({
       linearizable: [2, 1],
       regular: [2, 1],
@@ -79,7 +79,7 @@ describe("the counts of a run", () => {
     expect(countHits(record(history(...lines, "c2 get - 10..11"))).unexplainedMisses).toBe(count);
   });
 
-  test("count failed reads if there are many and none succeeded", () => {
+  test("count failed reads as unexplained misses if there are ten or more and no read succeeded", () => {
     const unexplained = (length: number, ...others: string[]): number => {
       const reads = history(...Array.from({ length }, (_, index) => `r${index} get - 10..11`));
       const failed = reads.map((read) => ({ ...read, result: "fail" as const }));
@@ -88,7 +88,7 @@ describe("the counts of a run", () => {
     expect([unexplained(9), unexplained(10), unexplained(10, "c2 get - 2..3 key=other")]).toEqual([0, 10, 0]);
   });
 
-  test("let a fault explain a few misses, but not many", () => {
+  test("let a fault explain up to nine misses, but not ten", () => {
     const faults = [{ kind: "crash", machine: "n1", startMs: 2, endMs: 3 }] as RunRecord["plan"]["faults"];
     const unexplained = (length: number): number => {
       const misses = Array.from({ length }, (_, index) => `c${index} get - 10..11`);
@@ -134,7 +134,7 @@ describe("the verdict of a campaign", () => {
     ["a requested check is sometimes waived", [rowOf("a", counts(0, 9, true), counts(1, 0, true))], []],
     ["a requested check has nothing to check", [rowOf("a", counts(0, 0, true))], []],
     ["a check that nobody requested is always waived", [rowOf("a", counts(0, 1))], []],
-  ])("if %s", (_, rows, expected) => {
+  ])("lists the expected untested findings if %s", (_, rows, expected) => {
     expect(untestedFindings(rows).map(({ policy, name }) => `${policy} ${name}`)).toEqual(expected);
   });
 
@@ -165,7 +165,7 @@ describe("the verdict of a campaign", () => {
   });
 });
 
-describe("a fault that waits for a message which only abd sends", () => {
+describe("a fault triggered by a message that only abd sends", () => {
   const scenario: ScenarioInput = {
     name: "trigger",
     story: "A replica pauses after it has stored a value.",
@@ -177,14 +177,14 @@ describe("a fault that waits for a message which only abd sends", () => {
     ],
   };
 
-  test("leaves paxos untested in simTest", async () => {
+  test("makes simTest fail paxos as untested", async () => {
     const check = (policy: string) =>
       checkScenario(registry, "unused", scenario, { policy, seeds: 1, failingPlans: "never" });
     expect(await check("paxos")).toContain("No planned fault happened");
     expect(await check("abd")).toBeNull();
   });
 
-  test("is counted apart from the faults that wait for nothing", async () => {
+  test("is counted separately from faults without a trigger", async () => {
     const mixed = {
       ...scenario,
       swarm: false,
@@ -196,7 +196,7 @@ describe("a fault that waits for a message which only abd sends", () => {
     expect((await faultsUnder("abd")).triggered!["pause"]).toBeGreaterThan(0);
   });
 
-  test("leaves paxos untested in a script", async () => {
+  test("makes a script fail paxos as untested", async () => {
     await expect(
       simulate({ scenario, policy: "paxos", seeds: 1 }, (sim) => sim.node("n1").set("k", "a")),
     ).rejects.toThrow("No planned fault happened");
@@ -207,7 +207,7 @@ test.each([
   { kind: "crash-point", point: "before-confirm", hits: 1, lasts: "2s", between: "0s..2s" },
   { kind: "kill-process", process: "repair" },
   { kind: "kill-process" },
-])("the fault %o counts only under a policy that it can hit", async (fault) => {
+])("the fault %o counts as having happened only under a policy that it can affect", async (fault) => {
   const scenario = {
     name: "one",
     story: "One fault.",

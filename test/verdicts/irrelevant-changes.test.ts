@@ -63,7 +63,7 @@ function scriptFailure(
   ).then(() => "", String);
 }
 
-test("irrelevant changes keep the verdict of a script", async () => {
+test("a script fails a broken cache and passes the fixed one, whatever irrelevant options change", async () => {
   const property = fc.asyncProperty(fc.constantFrom(...BROKEN_CACHES), changes, async (cache, changed) => {
     // A cache that evicts has no locks.
     fc.pre(changed.options.eviction === undefined || !("lock" in cache.workload.mix));
@@ -121,7 +121,7 @@ async function campaignFailures(
   );
 }
 
-test("irrelevant changes and other policies keep the verdicts of a campaign", async () => {
+test("a campaign's verdicts do not depend on irrelevant options or on other tested policies", async () => {
   const caches = [...BROKEN_REGISTERS, ...BROKEN_REGISTERS.map(repaired)];
   const rivals = fc.shuffledSubarray(caches, { minLength: 1, maxLength: 3 });
   const property = fc.asyncProperty(rivals, changes, async (tested, changed) => {

@@ -72,7 +72,10 @@ describe.each([
   ["requests", requestConversations],
   ["tls", tlsConversations],
 ])("%s", (_module, conversations) => {
-  test.each(Object.entries(conversations))("%s", async (_name, conversation) => {
-    expect(await inTheSimulator(conversation)).toEqual(await onLoopback(conversation));
-  });
+  test.each(Object.entries(conversations))(
+    "behaves the same in the simulator as on real loopback: %s",
+    async (_name, conversation) => {
+      expect(await inTheSimulator(conversation)).toEqual(await onLoopback(conversation));
+    },
+  );
 });

@@ -41,13 +41,13 @@ describe.each<[string, object]>([
     },
   );
 
-  test("a timer function from before the run takes virtual time", async () => {
+  test("a sleep function imported before the run still uses virtual time", async () => {
     expect(await inScript(() => sleep(20_000, Date.now()).then((startMs) => Date.now() - startMs))).toBe(
       20_000,
     );
   });
 
-  test("ticks take no time after a test runner has assigned the real nextTick", async () => {
+  test("process.nextTick takes no virtual time after a test runner restores the real nextTick", async () => {
     const real: unknown = Reflect.get(process, "nextTick");
     const tookMs = await inScript(async () => {
       Reflect.set(process, "nextTick", real);
@@ -82,7 +82,7 @@ describe.each<[string, object]>([
   });
 });
 
-test("a pool of random bytes, and a buffer that seeds share, each get a warning", async () => {
+test("warns about pooled random bytes and about a random buffer shared between seeds", async () => {
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   const shared = new Uint8Array(16);
   await simulate({ nodes: 1, seeds: 2 }, () => {
@@ -94,7 +94,7 @@ test("a pool of random bytes, and a buffer that seeds share, each get a warning"
   expect(warn.mock.calls).toEqual([[warning], [warning]]);
 });
 
-test("real random bytes from a stored function get a warning", async () => {
+test("warns when a stored reference to randomBytes produces unseeded bytes", async () => {
   const warn = vi.spyOn(console, "warn").mockImplementation(() => {});
   const stored = randomBytes;
   // Node.js 26 makes bytes without a job unless there is a callback.

@@ -14,12 +14,12 @@ function check(...lines: readonly string[]): readonly string[] {
   return violations.length === 0 ? [] : certificateOf(violations);
 }
 
-test("a write that is read, or was replaced, survived", () => {
+test("accepts a final read that returns the last acknowledged write", () => {
   expect(check("c1 set a 0..1", "c2 get a 1000..1001")).toEqual([]);
   expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get b 1000..1001")).toEqual([]);
 });
 
-test("a final read that finds nothing shows the loss", () => {
+test("reports a lost write when the final read finds nothing", () => {
   const violations = violationsOf("c1 set a 0..1", "c2 get - 1000..1001");
   expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
   expect(violations[0]).toMatchObject({
@@ -31,7 +31,7 @@ test("a final read that finds nothing shows the loss", () => {
   });
 });
 
-test("a final read that finds an older value shows the loss", () => {
+test("reports a lost write when the final read finds an older value", () => {
   const lines = [
     "c1 set a 0..1",
     "c1 set b 2..3",
@@ -42,12 +42,12 @@ test("a final read that finds an older value shows the loss", () => {
   expect(check(...lines)).toEqual(["c1#1", "c1#3", "c2#1"]);
 });
 
-test("of concurrent writes either may survive", () => {
+test("accepts either of two concurrent writes as the final value", () => {
   expect(check("c1 set a 0..2", "c2 set b 2..3", "c3 get a 1000..1001")).toEqual([]);
   expect(check("c1 set a 0..1.999", "c2 set b 2..3", "c3 get a 1000..1001")).not.toEqual([]);
 });
 
-test("reads before the system must have settled prove nothing", () => {
+test("ignores reads that start before the settling time", () => {
   expect(check("c1 set a 0..1", "c2 get - 999.999..1001")).toEqual([]);
 });
 
@@ -57,16 +57,16 @@ test("a write that is not acknowledged may be lost, and may take effect late", (
   expect(check("c1 set a 0..1?", "c1 set b 2..3", "c2 get a 1000..1001")).toEqual([]);
 });
 
-test("a write after settling must survive too, once it has ended", () => {
+test("reports a lost write made after the settling time, once it was acknowledged", () => {
   expect(check("c1 set a 1100..1200", "c2 get - 1150..1250")).toEqual([]);
   expect(check("c1 set a 1100..1200", "c2 get - 1201..1250")).toEqual(["c1#1", "c2#1"]);
 });
 
-test("reads without an answer are another check's business", () => {
+test("ignores failed and indeterminate reads", () => {
   expect(check("c1 set a 0..1", "c2 get - 1000..1001?", "c2 get - 1002..1003!")).toEqual([]);
 });
 
-describe("a delete excuses", () => {
+describe("a delete explains a missing write", () => {
   test("unless it certainly came before the write or after the read", () => {
     expect(check("c1 set a 2..3", "c2 delete 4..5", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c1 set a 2..3", "c2 delete 0..2", "c3 get - 1000..1001")).toEqual([]);
@@ -74,26 +74,26 @@ describe("a delete excuses", () => {
     expect(check("c1 set a 2..3", "c2 delete 1002..1003", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });
 
-  test("even if it is indeterminate and was called long before, but not if it failed", () => {
+  test("if it is indeterminate, however early it was called, but not if it failed", () => {
     expect(check("c2 delete 0..1?", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c2 delete 4..5!", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });
 });
 
-describe("an expiry excuses", () => {
-  test("from call + ttl on", () => {
+describe("an expiry explains a missing write", () => {
+  test("only from the write's call time plus its TTL", () => {
     expect(check("c1 set a 0..1 ttl=1001", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c1 set a 0..1 ttl=1001.001", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });
 
-  test("of a write that may have replaced the lost one, but not of one that it replaced", () => {
+  test("if a write with a TTL may have overwritten it, but not if that write came earlier", () => {
     expect(check("c1 set a 0..9", "c2 set b 0..9 ttl=50", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c2 set b 0..1? ttl=50", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c2 set b 0..1 ttl=50", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });
 });
 
-test("one violation a key, in the order of the keys' first operations", () => {
+test("reports one violation per key, in order of each key's first operation", () => {
   const lines = ["k2", "k1"].flatMap((key, index) => [
     `c1 set a${key} ${index}..${index} key=${key}`,
     `c2 get - 1000..1001 key=${key}`,

@@ -23,16 +23,16 @@ function check(lines: readonly string[], parts: RecordParts = {}) {
   return auditComplete.check(record([], { endMs: 10_000, audit: audit(...lines), ...parts }));
 }
 
-test("one start and one end for each operation is complete", () => {
+test("accepts an audit log with one start and one end for each operation", () => {
   expect(check(["start g1 1", "start g2 2", "end g2 3", "end g1 4"])).toEqual([]);
 });
 
-test("each machine and each life numbers its own operations", () => {
+test("allows an operation id to repeat on another machine or after a restart", () => {
   expect(check(["start g1 1", "end g1 2", "start g1 1 n2@1", "end g1 2 n2@1"])).toEqual([]);
   expect(check(["start g1 1", "end g1 2", "start g1 5 n1@2", "end g1 6 n1@2"])).toEqual([]);
 });
 
-describe("wrong is", () => {
+describe("the audit-complete invariant reports", () => {
   test.each([
     { name: "a start without an end", lines: ["start g1 1"], failure: "started but never ended" },
     { name: "an end without a start", lines: ["end g1 1"], failure: "ended but never started" },
@@ -59,7 +59,7 @@ describe("wrong is", () => {
     );
   });
 
-  test("once for each life and kind of failure, with the first three named", () => {
+  test("one violation per incarnation and kind of failure, with three examples", () => {
     const violations = check([
       ...Array.from({ length: 100 }, (_, index) => `start g${index} ${index}`),
       "end g0 200",
@@ -77,14 +77,14 @@ describe("wrong is", () => {
   });
 });
 
-describe("a missing end is excused", () => {
-  test("when that life, and no other, ended in a crash", () => {
+describe("a missing end entry in the audit log is allowed", () => {
+  test("only if the same incarnation of the node crashed", () => {
     expect(check(["start g1 1"], { crashes: { "n1@1": 5 } })).toEqual([]);
     expect(check(["start g1 1"], { crashes: { "n1@2": 5 } })).toHaveLength(1);
     expect(check(["start g1 1"], { crashes: { "n2@1": 5 } })).toHaveLength(1);
   });
 
-  test("when the run ended before its deadline + the allowance", () => {
+  test("if the run ended before the operation's deadline plus the tolerance", () => {
     expect(check(["start g1 9450.001"])).toEqual([]);
     expect(check(["start g1 9450"])).toHaveLength(1);
   });

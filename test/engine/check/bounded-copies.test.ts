@@ -14,36 +14,36 @@ function problemsOf(read: Operation, ...lines: readonly string[]) {
   return nearCopies.check(record([...history(...lines), read])).map(({ summary }) => summary);
 }
 
-test("a near copy may not be served for long after its value was replaced", () => {
+test("reports a near-cache read of a value that was replaced longer ago than the staleness limit", () => {
   expect(problemsOf(near("a", 900), "c1 set a 0..1", "c2 set b 2..3")).toEqual([
     'c9#1 read a value of "k" that had been replaced for 897.000 ms',
   ]);
   expect(problemsOf(near("a", 100), "c1 set a 0..1", "c2 set b 2..3")).toEqual([]);
 });
 
-test("a write that was not confirmed may replace a later one", () => {
+test("allows a near-cache read of an indeterminate write, which may have taken effect late", () => {
   expect(problemsOf(near("a", 900), "c1 set a 0..1?", "c2 set b 2..3")).toEqual([]);
 });
 
-test("a read finds nothing only where nodes evict", () => {
+test("allows a near-cache miss after a write only if eviction is enabled", () => {
   const run = record([...history("c1 set a 0..1"), near(null, 900)]);
   const evicting = { ...run, plan: cachePlan({ thresholds: { stubsMax: 10 } }) };
   expect([run, evicting].map((each) => nearCopies.check(each).length)).toEqual([1, 0]);
 });
 
-test("where nodes evict, a near copy may not be old either", () => {
+test("reports a stale near-cache read even if eviction is enabled", () => {
   const run = record([...history("c1 set a 0..1", "c2 set b 2..3"), near("a", 900)]);
   const evicting = { ...run, plan: cachePlan({ thresholds: { stubsMax: 10 } }) };
   expect(nearCopies.check(evicting)).toHaveLength(1);
 });
 
-test("the limit ends while the machine that reads stands still, since its clock goes on", () => {
+test("counts the time that the reader was paused towards the staleness limit", () => {
   const run = record([...history("c1 set a 0..1", "c2 set b 2..3"), near("a", 900)]);
   const paused = { ...run, ownTimeUs: () => 50_000 };
   expect(nearCopies.check({ ...paused, clockTimeUs: run.ownTimeUs })).toHaveLength(1);
 });
 
-test("a near copy is never older than what its machine has written or seen", () => {
+test("reports a near-cache read older than a value that its own machine wrote or read", () => {
   const read = near("a", 100);
   const [first, second, seen] = history("c1 set a 0..1", "c2 set b 2..3", "c3 get b 10..11") as Operation[];
   const problems = (...before: readonly (Operation | undefined)[]): number =>

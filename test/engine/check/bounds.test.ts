@@ -16,17 +16,17 @@ function summariesOf(...levels: readonly number[]): readonly string[] {
   return bounds.check(record([], { accounts: accounts.incarnations() })).map(({ summary }) => summary);
 }
 
-test("what is full is not too full", () => {
+test("accepts a level equal to its bound", () => {
   expect(summariesOf(0, 10, 9)).toEqual([]);
 });
 
-test("what was too full at any time is told, at its worst", () => {
+test("reports the peak level if a bound was exceeded at any time", () => {
   expect(summariesOf(0, 11, 13, 9, 12)).toEqual([
     "n1, in life 1, had 13 records at 2.000 ms; its bound is 10",
   ]);
 });
 
-test("what is no number at all is beyond any bound", () => {
+test("reports a level of NaN as exceeding its bound", () => {
   expect(summariesOf(Number.NaN)).toHaveLength(1);
 });
 
@@ -53,7 +53,7 @@ function withBound(recordsMax: number): System {
   };
 }
 
-test("a run looks at every machine, and finds one that holds more than it may", async () => {
+test("a run reports each machine that holds more records than its bound", async () => {
   const within = await run(plan, { system: withBound(2), invariants: [bounds] });
   expect(within.violations).toEqual([]);
   expect(
@@ -66,13 +66,13 @@ test("a run looks at every machine, and finds one that holds more than it may", 
   );
 });
 
-test("a run looks while operations end, and not only when all is over", async () => {
+test("a run samples levels during the workload, not only at the end", async () => {
   const { record: finished } = await run(plan, { system: withBound(1), invariants: [bounds] });
   const peaks = finished.accounts.flatMap((life) => life.peaks.filter(({ name }) => name === "records"));
   expect(peaks.some(({ atUs }) => atUs < 1_000_000 && atUs < finished.endUs)).toBe(true);
 });
 
-test("and at a machine that crashes, as it was at that moment", async () => {
+test("a run checks the levels of a machine at the moment it crashes", async () => {
   const crashed = await run(
     {
       ...plan,

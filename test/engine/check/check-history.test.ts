@@ -32,7 +32,7 @@ const read = (output: unknown, more: Partial<Line> = {}): Line => ({ f: "read", 
 const add = (value: unknown, more: Partial<Line> = {}): Line => ({ f: "cas", input: [null, value], ...more });
 
 describe("checking a history", () => {
-  test("goes key by key, and names the keys that are wrong", async () => {
+  test("checks each key separately and names the keys with violations", async () => {
     const report = await check(
       jsonl(write(1, { key: "a" }), write(1, { key: "b" }), read(1, { key: "a" }), read(2, { key: "b" })),
     );
@@ -41,7 +41,7 @@ describe("checking a history", () => {
     expect(report.findings[0]?.summary).toContain("nobody wrote");
   });
 
-  test("a violation of one key weighs more than what is unknown of another, and that more than the rest", async () => {
+  test("combines per-key verdicts with violation over unknown over linearizable", async () => {
     const twice = (key: string) => [write(1, { key }), read(1, { key }), write(1, { key }), read(1, { key })];
     const wrong = [write(1, { key: "w" }), read(2, { key: "w" })];
     const unknown = await check(jsonl(...twice("u"), write(1, { key: "r" })), { stepsMax: 1 });
@@ -53,7 +53,7 @@ describe("checking a history", () => {
     });
   });
 
-  test("says how stale a register is", async () => {
+  test("reports how stale a register's reads are, in time and in missed writes", async () => {
     const { findings } = await check(jsonl(write(1), write(2), write(3), read(1)));
     expect(findings[0]?.notes).toEqual([
       "These operations would be linearizable if every read had been called 19.000 ms earlier.",
@@ -61,7 +61,7 @@ describe("checking a history", () => {
     ]);
   });
 
-  test("says how stale it is as well where something was there in the beginning", async () => {
+  test("reports the staleness of a read that returned the initial value", async () => {
     const { findings } = await check(jsonl(write(1), write(2), read(0)), { initial: 0 });
     expect(findings[0]?.notes).toEqual([
       "One of the values is the initial value.",
@@ -70,7 +70,7 @@ describe("checking a history", () => {
     ]);
   });
 
-  test("says where a text and a number are alike, which clients mix up", async () => {
+  test("notes when a number and a string with the same digits may have been confused", async () => {
     const note = async (...lines: Line[]) => (await check(jsonl(...lines))).findings[0]?.notes.at(-1);
     expect(await note(write(3), read("3"))).toMatch(/^The number 3 was given and the text "3" returned/);
     expect(await note(write("3"), read(3))).toMatch(/^The number 3 was returned and the text "3" given/);
@@ -78,7 +78,7 @@ describe("checking a history", () => {
     expect(await note(write(3), read("03"))).toBeUndefined();
   });
 
-  test("judges misses as it is told", async () => {
+  test("judges cache misses according to the misses option", async () => {
     const evicted = jsonl(write(1), read(null), read(null));
     const back = jsonl(write(1), read(null), read(1));
     expect((await check(evicted)).verdict).toBe("violation");
@@ -87,7 +87,7 @@ describe("checking a history", () => {
     expect((await check(back, { misses: "uninformative" })).verdict).toBe("linearizable");
   });
 
-  test("a value of the beginning may be evicted, and one that replaced it may expire", async () => {
+  test("allows the initial value to be evicted, and a value that replaced it to expire", async () => {
     const lost = jsonl(read(0), read(null));
     expect((await check(lost, { initial: 0 })).verdict).toBe("violation");
     expect((await check(lost, { initial: 0, misses: "evictable" })).verdict).toBe("linearizable");
@@ -106,7 +106,7 @@ describe("checking a history", () => {
     expect((await check(jsonl(add(1), add(2), read(1)), { misses: "evictable" })).verdict).toBe("violation");
   });
 
-  test("knows times to live, and how wrong clocks may be", async () => {
+  test("allows a miss only after the TTL, with a margin for clockSkewMs", async () => {
     const expired = jsonl(write(1, { ttlMs: 15 }), read(1), read(null));
     expect((await check(expired)).verdict).toBe("linearizable");
     const early = jsonl(write(1, { ttlMs: 25 }), read(1), read(null));
@@ -116,7 +116,7 @@ describe("checking a history", () => {
     expect((await check([header, ...early])).verdict).toBe("linearizable");
   });
 
-  test("calls a lease that is taken twice wrong only if the first cannot have expired", async () => {
+  test("reports a lease acquired twice only if the first cannot have expired", async () => {
     expect((await check(jsonl(add(1, { ttlMs: 50 }), add(2)))).verdict).toBe("violation");
     await expect(check(jsonl(add(1, { ttlMs: 5 }), add(2)))).rejects.toThrow("may have expired");
     await expect(check(jsonl(add(1, { ttlMs: 5 }), read(null)))).rejects.toThrow("may have expired");
@@ -124,7 +124,7 @@ describe("checking a history", () => {
     expect((await check(jsonl(add(1, { ttlMs: 5 }), add(2), read(1)))).verdict).toBe("violation");
   });
 
-  test("goes by the order of the lines where values expire and events have no times", async () => {
+  test("uses line order for a history with TTLs but no timestamps", async () => {
     const verdictOf = async (...calls: readonly string[]) => {
       const text = sequence(...calls).replace("}", ", :ttl-ms 5000}");
       return (await check([new TextEncoder().encode(text)], { dialect: { nilRead: "absent" } })).verdict;
@@ -137,7 +137,7 @@ describe("checking a history", () => {
   test.each([
     ["time_ms", 0],
     ["time-ms", 1_740_000_000_001],
-  ])("takes %s for milliseconds", async (name, from) => {
+  ])("reads the field %s as milliseconds", async (name, from) => {
     const verdictOf = async (missMs: number) => {
       const text = edn(
         `0 invoke write 1 @${from}`,
@@ -153,20 +153,20 @@ describe("checking a history", () => {
     expect(await verdictOf(99)).toBe("violation");
   });
 
-  test("refuses to judge what it cannot: times to live where values repeat", async () => {
+  test("rejects repeated values in a history with TTLs or evictions", async () => {
     await expect(check(jsonl(write(1, { ttlMs: 15 }), write(1)))).rejects.toThrow("unique");
     await expect(check(jsonl(write(1), write(1)), { misses: "evictable" })).rejects.toThrow("unique");
   });
 });
 
-describe("a table of verdicts", () => {
+describe("readVerdictTable", () => {
   const problemOf = (text: string): string => {
     const read = readVerdictTable(text, "t");
     if (read.ok) throw new Error("expected a problem");
     return read.problems.map(({ position, message }) => `${position?.line} ${message}`).join();
   };
 
-  test("is read with any line ends", () => {
+  test("reads CRLF line endings and ignores blank lines", () => {
     expect(readVerdictTable("file\tlinearizable\r\na.log\ttrue\r\nb/c.txt\tfalse\r\n\r\n", "t")).toEqual({
       ok: true,
       value: [
@@ -180,7 +180,7 @@ describe("a table of verdicts", () => {
     ["semicolons and capitals", "File;Linearizable\na.log;TRUE\nb.log;FALSE\n"],
     ["quotes and another column", '"note","file","linearizable"\n"x","a.log","true"\n,"b.log","false"\n'],
     ["a title and empty rows", "Verdicts\t\n\t\nfile\tlinearizable\na.log\ttrue\n\t\nb.log\tfalse\n"],
-  ])("is read with %s, as a spreadsheet saves it", (_, text) => {
+  ])("reads a spreadsheet export with %s", (_, text) => {
     expect(readVerdictTable(text, "t")).toEqual({
       ok: true,
       value: [
@@ -196,7 +196,7 @@ describe("a table of verdicts", () => {
     ["file\tlinearizable\na\tyes\n", "2 expected a file, a tab, and true or false"],
     ["file\tlinearizable\na\ttrue\n\na\tfalse\n", '4 "a" is in the table twice'],
     ["file\tlinearizable\na\ttoString\n", "2 expected a file"],
-  ])("is refused when it is %j", (text, problem) => {
+  ])("rejects the table %j", (text, problem) => {
     expect(problemOf(text)).toContain(problem);
   });
 });

@@ -29,7 +29,7 @@ import { amount, isFull } from "../../support/depth.ts";
 const CASES = amount(1000, 100_000);
 const options = { hasTtl: false, operationsMax: 8 };
 
-test(`the register checker agrees with all orders on ${CASES} histories of gets, sets and deletes`, () => {
+test(`the register checker agrees with brute force on ${CASES} histories of gets, sets and deletes`, () => {
   fc.assert(
     fc.property(
       fc.oneof(garbage(options), absences(options), damaged(options), genuine(options)),
@@ -41,7 +41,7 @@ test(`the register checker agrees with all orders on ${CASES} histories of gets,
   );
 });
 
-test(`and on ${CASES} histories with compare-and-set`, () => {
+test(`the cas-register checker agrees with brute force on ${CASES} histories`, () => {
   const dialect = { nilRead: "absent", failedCas: "ignored", initial: {} } as const;
   const histories = fc.oneof(
     anyHistory(7, false),
@@ -78,7 +78,7 @@ function holds(invariant: Invariant, history: History, clockSkewMs = 0): boolean
   return invariant.check(record(history, { clockSkewMs })).length === 0;
 }
 
-test(`with times to live ${CASES} histories give no false alarm, and next to nothing is overlooked`, () => {
+test(`with TTLs, the checker has no false alarm and almost no miss in ${CASES} histories`, () => {
   const counts = { right: 0, wrong: 0, overlooked: 0 };
   fc.assert(
     fc.property(fc.oneof(wild, genuine(expiring)), (history) => {
@@ -97,7 +97,7 @@ test(`with times to live ${CASES} histories give no false alarm, and next to not
   expect(counts.overlooked).toBeLessThanOrEqual(CASES / 3000);
 });
 
-test(`so do ${CASES} histories on clocks that differ`, () => {
+test(`with clock skew, the checker has no false alarm and almost no miss in ${CASES} histories`, () => {
   const counts = { right: 0, wrong: 0, overlooked: 0 };
   fc.assert(
     fc.property(wild, fc.constantFrom(0.5, 1, 2, 4), (history, skewMs) => {
@@ -114,7 +114,7 @@ test(`so do ${CASES} histories on clocks that differ`, () => {
   expect(counts.overlooked).toBeLessThanOrEqual(CASES / 3000);
 });
 
-test(`misses that may be evictions, or say nothing, are judged exactly in ${CASES} histories`, () => {
+test(`the evictable and uninformative miss modes agree with brute force on ${CASES} histories`, () => {
   fc.assert(
     fc.property(fc.oneof(garbage(expiring), damaged(expiring)), (history) => {
       expect(holds(evictable, history)).toBe(isLinearizable(history, "evictable"));
@@ -127,7 +127,7 @@ test(`misses that may be evictions, or say nothing, are judged exactly in ${CASE
   );
 });
 
-test(`operations of every kind are judged as all orders say in ${CASES} histories`, () => {
+test(`the checker agrees with brute force on ${CASES} histories with all operation kinds`, () => {
   fc.assert(
     fc.property(anyKinds, (history) => {
       expect(holds(strict, history)).toBe(isExplained(history));
@@ -136,7 +136,7 @@ test(`operations of every kind are judged as all orders say in ${CASES} historie
   );
 });
 
-test(`what a right cache answered, touches and all, is right in ${CASES} histories`, () => {
+test(`the checker accepts ${CASES} histories of a correct cache, including touch operations`, () => {
   fc.assert(
     fc.property(genuineKinds, (history) => {
       for (const invariant of [strict, noExpiredHit]) {
@@ -150,7 +150,7 @@ test(`what a right cache answered, touches and all, is right in ${CASES} histori
 const LONG = 4000;
 const stepsMax = 20_000_000;
 
-test(`zones and searches agree on histories of ${LONG} operations, right ones and wrong ones`, () => {
+test(`the zone algorithm and the search give the right verdict on histories of ${LONG} operations`, () => {
   const dialect = { nilRead: "absent", failedCas: "ignored", initial: {} } as const;
   const pairs = isFull ? 10 : 1;
   const counts = { linearizable: 0, violation: 0, unknown: 0 };
@@ -197,14 +197,14 @@ describe.skipIf(folder === undefined)("histories with known verdicts", () => {
     return checked.value.report.verdict;
   }
 
-  test("are judged as the table says", async () => {
+  test("get the verdicts listed in verdicts.tsv", async () => {
     for (const { file, expected } of tableOf(place)) {
       expect({ file, verdict: await verdictOf(join(place, file), {}) }).toEqual({ file, verdict: expected });
     }
   });
 
   test.runIf(existsSync(transactions)).each(LEVELS)(
-    "with transactions are judged as the table says: %s",
+    "with transactions get their listed verdicts for %s",
     async (name) => {
       const level = levelNamed(name) as IsolationLevel;
       const totals = totalsIn(readFileSync(join(transactions, VERDICT_TABLE), "utf8"));

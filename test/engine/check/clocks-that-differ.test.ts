@@ -11,28 +11,28 @@ function check(invariant: Invariant, lines: readonly string[], parts: RecordPart
   return violations.flatMap(({ operations }) => operations.map(({ id }) => id));
 }
 
-describe("where times to live are relative, a miss", () => {
+describe("with relative TTLs, a miss", () => {
   const relative = (lines: readonly string[]): number => {
     const run = record(history(...lines), { clockSkewMs: 3_600_000 });
     const cluster = { ...run.plan.cluster, ttlMode: "relative" as const };
     return linearizable.check({ ...run, plan: { ...run.plan, cluster }, expiryAllowanceUs: 10_000 }).length;
   };
 
-  test("is right as far as messages explain it, whatever wall clocks may show", () => {
+  test("may be early by the message delay, regardless of wall clock skew", () => {
     expect(relative(["c1 set a 0..2 ttl=100", "c2 get - 88..90"])).toBe(0);
     expect(relative(["c1 set a 0..2 ttl=100", "c2 get - 88..89.999"])).toBe(1);
   });
 });
 
-describe("a miss", () => {
+describe("with clock skew, a miss", () => {
   const set = "c1 set a 0..2 ttl=100";
 
-  test("is right from call + ttl on, less twice the skew", () => {
+  test("is valid from the write's call time plus TTL, minus twice the skew", () => {
     expect(check(linearizable, [set, "c2 get - 88..90"])).toEqual([]);
     expect(check(linearizable, [set, "c2 get - 88..89.999"])).toEqual(["c1#1", "c2#1"]);
   });
 
-  test("may be followed by a hit, and that by a miss", () => {
+  test("may alternate with hits around the expiry time", () => {
     const lines = [
       "c2 get a 91..92",
       "c3 get - 93..94",
@@ -44,19 +44,19 @@ describe("a miss", () => {
     expect(check(linearizable, [set, ...lines], { clockSkewMs: 0 })).not.toEqual([]);
   });
 
-  test("is wrong, however old the value, once another one has replaced it", () => {
+  test("is a violation once a value without a TTL has replaced the expiring one", () => {
     const lines = [set, "c2 get a 91..92", "c3 set b 93..94", "c4 get - 95..96"];
     expect(check(linearizable, lines)).toEqual(["c3#1", "c4#1"]);
     expect(check(linearizable, [...lines.slice(0, 3), "c4 get a 95..96"])).toEqual(["c1#1", "c3#1", "c4#1"]);
   });
 
-  test("is right at once when the allowance is longer than the time to live, but not before the set", () => {
+  test("is valid during the set if the skew margin exceeds the TTL, but not before it", () => {
     expect(check(linearizable, ["c1 set a 20..30 ttl=8", "c2 get - 21..21"])).toEqual([]);
     const lines = ["c3 set b 0..1", "c1 set a 20..30 ttl=8", "c2 get - 10..19"];
     expect(check(linearizable, lines)).toEqual(["c3#1", "c2#1"]);
   });
 
-  test("is not explained by a value that was not there yet", () => {
+  test("is not explained by the expiry of a value that cannot have been written yet", () => {
     // b was there from 10 to 50, so a, however soon it may expire, can only come after.
     const lines = ["c3 set b 0..10", "c1 set a 5..70 ttl=8", "c2 get b 50..51", "c4 get - 30..40"];
     expect(check(linearizable, lines)).toContain("c4#1");
@@ -64,13 +64,13 @@ describe("a miss", () => {
   });
 });
 
-test("an acknowledged write is not lost that may have expired for some machine", () => {
+test("a write does not count as lost if it may have expired on a skewed clock", () => {
   const lines = (endMs: number) => ["c1 set a 0..1 ttl=1000", `c2 get - 980..${endMs}`];
   expect(check(acknowledgedWritesSurvive, lines(990), { settleMs: 900 })).toEqual([]);
   expect(check(acknowledgedWritesSurvive, lines(989), { settleMs: 900 })).toEqual(["c1#1", "c2#1"]);
 });
 
-test("replicas agree when a value may have expired for some of them", () => {
+test("replicas may differ if the value may have expired on a skewed clock", () => {
   const machine = (name: string, isHolding: boolean) => ({
     machine: name,
     incarnation: 1,

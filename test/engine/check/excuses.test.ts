@@ -10,20 +10,20 @@ function summariesOf(atMs: number, parts: Partial<Plan>): readonly string[] {
   return excuses.check({ ...run, plan, excuses: given }).map(({ summary }) => summary);
 }
 
-test("a policy that gives up promises while nothing is wrong breaks them", () => {
+test("reports a policy that waives its guarantees although no fault has occurred", () => {
   expect(summariesOf(500, {})).toEqual([
     'async-primary gave up promises at 500.000 ms ("took-over-part"), and nothing had gone wrong before',
   ]);
   expect(excuses.check(record(history()))).toEqual([]);
 });
 
-test("a fault is a reason, once it has begun", () => {
+test("allows waiving guarantees only after a fault has begun", () => {
   const faults: Plan["faults"] = [{ kind: "crash", startMs: 400, endMs: 450, machine: "n1" }];
   expect(summariesOf(500, { faults })).toEqual([]);
   expect(summariesOf(300, { faults })).toHaveLength(1);
 });
 
-test("changes of members are none, however fast they follow each other", () => {
+test("membership changes in quick succession do not justify waiving guarantees", () => {
   const changes = [
     { atMs: 100, add: ["s1"] },
     { atMs: 150, add: ["s2"] },

@@ -27,8 +27,8 @@ function summariesOf(health: readonly IncarnationHealth[]): readonly string[] {
   return healthFollowsHistory.check({ ...record(history()), health }).map(({ summary }) => summary);
 }
 
-describe("what a machine thinks of a peer", () => {
-  test("follows from answers and silence", () => {
+describe("the invariant that checks a node's health status for a peer", () => {
+  test("accepts a status that follows from the ping responses and timeouts", () => {
     expect(
       summaries(
         [4, "healthy", 4],
@@ -43,7 +43,7 @@ describe("what a machine thinks of a peer", () => {
     ).toEqual([]);
   });
 
-  test("depends on the thresholds of the plan", () => {
+  test("uses the thresholds of the plan", () => {
     const notes = life([
       ["-", "healthy", null],
       ["-", "unhealthy", null],
@@ -56,7 +56,7 @@ describe("what a machine thinks of a peer", () => {
     expect(healthFollowsHistory.check({ ...run, health: [notes] })).toHaveLength(1);
   });
 
-  test("begins anew where the peer may have been forgotten", () => {
+  test("allows the status to reset if the peer may have been removed from the cluster", () => {
     const notes = life([
       ["-", "degraded", null],
       [4, "healthy", 4],
@@ -73,27 +73,27 @@ describe("what a machine thinks of a peer", () => {
     expect(healthFollowsHistory.check({ ...run, health: [notes] })).toHaveLength(1);
   });
 
-  test("does not heal at the first answer", () => {
+  test("reports a degraded peer marked healthy after a single response", () => {
     expect(summaries(["-", "degraded", null], [4, "healthy", 4])).toEqual([
       "at 2000.000 ms n1, life 1, counts n2 as healthy, with a mean latency of 4.000 ms; its checks make it degraded, " +
         "with a mean latency of 4.000 ms",
     ]);
   });
 
-  test("forgets errors when there is an answer", () => {
+  test("reports a peer still marked degraded after two responses", () => {
     expect(summaries(["-", "degraded", null], [4, "degraded", 4], [4, "degraded", 4])).toHaveLength(1);
   });
 
-  test("has a mean that is a number", () => {
+  test("reports a mean latency of NaN", () => {
     expect(summaries([4, "healthy", Number.NaN])).toHaveLength(1);
   });
 
-  test("begins anew in each life, and for each peer", () => {
+  test("tracks each peer and each incarnation separately", () => {
     const silent: readonly Noted[] = [["-", "degraded", null]];
     expect(summariesOf([life(silent), life(silent, "n3"), life([[4, "healthy", 4]], "n2", 2)])).toEqual([]);
   });
 });
 
-test("says nothing where nobody kept it", () => {
+test("reports nothing if no health data was recorded", () => {
   expect(healthFollowsHistory.check(record(history()))).toEqual([]);
 });

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { HISTORY_BYTES_MAX, textChunks } from "../../../sim/engine/check/formats/text-chunks.ts";
 
-test("a history that is too large to be held is refused on the way, whatever follows", async () => {
+test("a history stream is rejected as soon as it exceeds 256 MiB", async () => {
   const chunk = new Uint8Array(8_388_608).fill(0x20);
   let givenBytes = 0;
   function* endless(): Iterable<Uint8Array> {

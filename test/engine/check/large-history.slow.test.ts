@@ -36,13 +36,13 @@ const operations = Array.from({ length: ROUNDS }, (_, round) => [
   ...[7, 8, 9].map((client) => operation(round, client, "get", null)),
 ]).flat();
 
-test("a long history is judged by every invariant", () => {
+test("a long correct history passes every invariant", () => {
   const run = record(operations, { settleMs: 1000 });
   expect(invariants.flatMap((invariant) => invariant.check(run))).toEqual([]);
   expect(createLinearizable({ misses: "evictable" }).check(run)).toEqual([]);
 });
 
-test("the one wrong miss at its end is found", () => {
+test("a single wrong miss at the end of a long history is found", () => {
   const last = [
     operation(ROUNDS, 1, "set", "last"),
     operation(ROUNDS + 1, 5, "get", "last"),

@@ -8,23 +8,23 @@ function check(...lines: readonly string[]): readonly string[] {
   return violations.length === 0 ? [] : certificateOf(violations);
 }
 
-describe("a register of unique values", () => {
-  test("is right when it is empty, or only written", () => {
+describe("linearizability of a register with unique values", () => {
+  test("accepts an empty history and a history without reads", () => {
     expect(check()).toEqual([]);
     expect(check("c1 set a 0..1", "c2 set b 0..1", "c1 delete 2..3")).toEqual([]);
   });
 
-  test("returns the last value written", () => {
+  test("accepts reads of the last value written", () => {
     expect(check("c1 set a 0..1", "c2 get a 2..3", "c1 set b 4..5", "c2 get b 6..7")).toEqual([]);
   });
 
-  test("may return the old or the new value while a write is going on", () => {
+  test("accepts the old or the new value during a write", () => {
     expect(
       check("c1 set a 0..1", "c1 set b 2..9", "c2 get a 3..4", "c3 get b 5..6", "c2 get b 7..8"),
     ).toEqual([]);
   });
 
-  test("must not return the old value after somebody has seen the new one", () => {
+  test("reports a read of the old value after another read saw the new one", () => {
     const violations = violationsOf(
       linearizable,
       "c1 set a 0..1",
@@ -62,11 +62,11 @@ describe("a register of unique values", () => {
     expect(violation?.notes[1]).toBe('At 6.000 ms, the key held "b", which get c3#1 read.');
   });
 
-  test("must not return a value that was overwritten before the read began", () => {
+  test("reports a read of a value that was overwritten before the read began", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5")).toEqual(["c1#1", "c1#2", "c2#1"]);
   });
 
-  test("must not hold two values at once, each read after the other was seen", () => {
+  test("reports reads that alternate between two concurrently written values", () => {
     const violations = violationsOf(
       linearizable,
       "c1 set a 0..9",
@@ -82,7 +82,7 @@ describe("a register of unique values", () => {
     );
   });
 
-  test("must not return a value that nobody wrote", () => {
+  test("reports a read of a value that was never written", () => {
     const violations = violationsOf(linearizable, "c1 set a 0..1", "c2 get ghost 2..3");
     expect(certificateOf(violations)).toEqual(["c2#1"]);
     expect(violations[0]?.summary).toBe(
@@ -90,16 +90,16 @@ describe("a register of unique values", () => {
     );
   });
 
-  test("must not return a value that was written to another key", () => {
+  test("reports a read of a value that was written to another key", () => {
     expect(check("c1 set a 0..1 key=other", "c2 get a 2..3")).toEqual(["c2#1"]);
   });
 
-  test("must not return a value before it is written", () => {
+  test("reports a read that ended before its value was written", () => {
     expect(check("c1 get a 0..1", "c2 set a 2..3")).toEqual(["c1#1", "c2#1"]);
     expect(check("c1 get a 0..2", "c2 set a 2..3")).toEqual([]);
   });
 
-  test("judges each key alone, and each key once", () => {
+  test("checks each key separately, with at most one violation per key", () => {
     const lines = ["k1", "k2", "k3"].flatMap((key) => [
       `c1 set a${key} 0..1 key=${key}`,
       `c1 set b${key} 2..3 key=${key}`,
@@ -110,13 +110,13 @@ describe("a register of unique values", () => {
   });
 });
 
-describe("operations that touch at one instant are concurrent", () => {
+describe("operations that meet at one instant count as concurrent", () => {
   test("a read that begins when the overwriting write ends may still be before it", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 3..4")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 3.001..4")).not.toEqual([]);
   });
 
-  test("two values may hand over at one instant", () => {
+  test("the old and the new value may both be read at the same instant", () => {
     expect(
       check("c1 set a 0..1", "c2 set b 0..5", "c3 get a 3..4", "c4 get b 2..3", "c3 get b 6..7"),
     ).toEqual([]);
@@ -128,31 +128,31 @@ describe("operations that touch at one instant are concurrent", () => {
     ).toEqual([]);
   });
 
-  test("a miss that ends when the write is called is before it", () => {
+  test("a read that starts exactly when the first write ends may still miss", () => {
     expect(check("c1 set a 2..3", "c2 get - 3..4")).toEqual([]);
     expect(check("c1 set a 2..3", "c2 get - 3.001..4")).toEqual(["c1#1", "c2#1"]);
   });
 });
 
-describe("operations without a certain result", () => {
-  test("a failed write did not happen", () => {
+describe("failed and indeterminate operations", () => {
+  test("a failed write or delete has no effect", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3!", "c2 get a 4..5")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 delete 2..3!", "c2 get - 4..5")).not.toEqual([]);
   });
 
-  test("reading the value of a failed write is reading from nowhere", () => {
+  test("reading the value of a failed write is a violation", () => {
     const violations = violationsOf(linearizable, "c1 set a 0..1!", "c2 get a 2..3");
     expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
     expect(violations[0]?.summary).toContain("though set c1#1 on n1 (0.000 to 1.000 ms) failed to write it");
   });
 
-  test("an indeterminate write may never happen, or long after its client gave up", () => {
+  test("an indeterminate write may take effect never, or long after its client gave up", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get a 9..10")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get a 9..10", "c2 get b 11..12")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 set b 2..", "c2 get a 9..10", "c2 get b 11..12")).toEqual([]);
   });
 
-  test("an indeterminate write that was seen has happened", () => {
+  test("an indeterminate write that was read cannot be followed by the older value", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get b 4..5", "c2 get a 6..7")).toEqual([
       "c1#1",
       "c1#2",
@@ -161,38 +161,38 @@ describe("operations without a certain result", () => {
     ]);
   });
 
-  test("a get without an answer says nothing", () => {
+  test("a failed or unfinished get is ignored", () => {
     expect(check("c1 set a 0..1", "c2 get - 2..3?", "c2 get - 4..5!", "c2 get - 6..")).toEqual([]);
   });
 });
 
 describe("a delete", () => {
-  test("removes the value", () => {
+  test("allows a later miss", () => {
     expect(check("c1 set a 0..1", "c1 delete 2..3", "c2 get - 4..5")).toEqual([]);
   });
 
-  test("must not be undone: the value came back", () => {
+  test("followed by a read of the deleted value is a violation", () => {
     const violations = violationsOf(linearizable, "c1 set a 0..1", "c1 delete 2..3", "c2 get a 4..5");
     expect(certificateOf(violations)).toEqual(["c1#1", "c1#2", "c2#1"]);
     expect(violations[0]?.summary).toContain("then delete c1#2 removed it, yet get c2#1");
   });
 
-  test("without a certain end may come later, or never", () => {
+  test("that is indeterminate may take effect later, or never", () => {
     expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get a 4..5", "c2 get - 6..7")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get a 4..5", "c2 get a 6..7")).toEqual([]);
   });
 
-  test("that was seen is not undone either", () => {
+  test("that is indeterminate but was observed cannot be followed by the old value", () => {
     expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get - 4..5", "c2 get a 6..7")).not.toEqual([]);
   });
 });
 
 describe("a miss, when nothing is evicted", () => {
-  test("is right before the first write and while it goes on", () => {
+  test("is valid before and during the first write", () => {
     expect(check("c2 get - 0..1", "c1 set a 2..5", "c2 get - 3..4")).toEqual([]);
   });
 
-  test("is wrong once the value was written, with nothing to remove it", () => {
+  test("is a violation after a write if no delete or expiry removed the value", () => {
     const violations = violationsOf(linearizable, "c1 set a 0..1", "c2 get - 2..3");
     expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
     expect(violations[0]?.summary).toBe(
@@ -201,11 +201,11 @@ describe("a miss, when nothing is evicted", () => {
     );
   });
 
-  test("is wrong once somebody has seen the value of a write that still goes on", () => {
+  test("is a violation during a write whose value was already read", () => {
     expect(check("c1 set a 0..9", "c2 get a 1..2", "c3 get - 3..4")).toEqual(["c1#1", "c2#1", "c3#1"]);
   });
 
-  test("is wrong between two reads of one value", () => {
+  test("is a violation between two reads of the same value", () => {
     const violations = violationsOf(
       linearizable,
       "c1 set a 0..1",
@@ -217,17 +217,17 @@ describe("a miss, when nothing is evicted", () => {
     expect(violations[0]?.summary).toContain("get c2#2 found it later, at 4.000 ms");
   });
 
-  test("is wrong when the only delete was before the write", () => {
+  test("is a violation if the only delete came before the write", () => {
     expect(check("c1 delete 0..1", "c1 set a 2..3", "c2 get - 4..5")).toEqual(["c1#2", "c2#1"]);
   });
 
-  test("may be after any delete that is still going on, or has no certain end", () => {
+  test("is valid if a delete is concurrent, indeterminate or unfinished", () => {
     expect(check("c1 set a 2..3", "c3 delete 0..9", "c2 get - 4..5")).toEqual([]);
     expect(check("c3 delete 0..1?", "c1 set a 2..3", "c2 get - 4..5")).toEqual([]);
     expect(check("c3 delete 0..", "c1 set a 2..3", "c2 get - 4..5")).toEqual([]);
   });
 
-  test("is one of two that a single delete cannot both explain", () => {
+  test("is a violation if two misses need two deletes and there is only one", () => {
     const lines = ["c1 set a 0..1", "c3 delete 2..9", "c2 get - 3..4", "c1 set b 5..6", "c2 get - 7..8"];
     const violations = violationsOf(linearizable, ...lines);
     expect(certificateOf(violations)).toEqual(["c1#1", "c3#1", "c2#1", "c1#2", "c2#2"]);
@@ -242,12 +242,12 @@ describe("a miss, when nothing is evicted", () => {
 });
 
 describe("expiry", () => {
-  test("explains a miss from call + ttl on", () => {
+  test("explains a miss only from the write's call time plus its TTL", () => {
     expect(check("c1 set a 10..12 ttl=20", "c2 get - 28..30")).toEqual([]);
     expect(check("c1 set a 10..12 ttl=20", "c2 get - 28..29.999")).toEqual(["c1#1", "c2#1"]);
   });
 
-  test("does not undo itself", () => {
+  test("followed by a read of the expired value is a violation", () => {
     expect(check("c1 set a 0..9 ttl=5", "c2 get - 10..11", "c2 get a 12..13")).toEqual([
       "c1#1",
       "c2#1",
@@ -255,11 +255,11 @@ describe("expiry", () => {
     ]);
   });
 
-  test("late is not this check's business", () => {
+  test("that comes late is not a linearizability violation", () => {
     expect(check("c1 set a 0..1 ttl=5", "c2 get a 100..101")).toEqual([]);
   });
 
-  test("of a value that was replaced explains nothing", () => {
+  test("of an overwritten value does not explain a miss", () => {
     expect(check("c1 set a 0..1 ttl=5", "c1 set b 2..3", "c2 get - 10..11")).toEqual(["c1#2", "c2#1"]);
   });
 
@@ -271,14 +271,14 @@ describe("expiry", () => {
     expect(check("c1 set a 0..1? ttl=5", "c1 set b 2..3", "c2 get - 10..11")).toEqual([]);
   });
 
-  test("of a replaced value is shown with what replaced it", () => {
+  test("of an overwritten value gives a counterexample that includes the overwriting set", () => {
     // a could have expired at 10 for a miss until 12, but b, which never expires, had replaced it by 9.
     const lines = ["c1 set a 0..1 ttl=10", "c2 get a 5..6", "c3 set b 4..9", "c4 get - 8..12"];
     expect(check(...lines)).toEqual(["c1#1", "c3#1", "c2#1", "c4#1"]);
     expect(check(...lines.filter((line) => !line.includes("set b")))).toEqual([]);
   });
 
-  test("of concurrent values is judged generously: the one known gap", () => {
+  test("of concurrent values can hide a violation (known limitation)", () => {
     // See register-misses.ts. The second miss needs b last, but then the first one is wrong.
     const lines = [
       "c1 set a 5..7 ttl=4",
@@ -292,7 +292,7 @@ describe("expiry", () => {
   });
 });
 
-describe("misses in other modes", () => {
+describe("the misses option", () => {
   const lost = ["c1 set a 0..1", "c2 get - 2..3"];
   const cameBack = [...lost, "c2 get a 4..5"];
 
@@ -309,14 +309,14 @@ describe("misses in other modes", () => {
     expect(violations[0]?.summary).toContain("then get c2#1 found nothing, yet get c2#2");
   });
 
-  test("uninformative: a miss says nothing", () => {
+  test("uninformative: misses are ignored, but stale reads are still reported", () => {
     const uninformative = createLinearizable({ misses: "uninformative" });
     expect(violationsOf(uninformative, ...cameBack)).toEqual([]);
     expect(violationsOf(uninformative, "c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5")).toHaveLength(1);
   });
 });
 
-test("two writes of one value are refused, since no verdict on them would be right", () => {
+test("the checker throws for two writes of the same value to a key", () => {
   expect(() => violationsOf(linearizable, "c1 set a 0..1", "c2 set a 2..3")).toThrow(
     'c1#1 and c2#1 both write "a" to "k": the values written in a history must be unique',
   );

@@ -16,8 +16,8 @@ const histories = fc.oneof(
   ),
 );
 
-describe("an order of the operations on a key", () => {
-  test("is found exactly when there is one", () => {
+describe("findLinearization", () => {
+  test("finds an order exactly when brute force does", () => {
     const counts = { order: 0, stuck: 0, unknown: 0 };
     fc.assert(
       fc.property(histories, (history) => {
@@ -31,7 +31,7 @@ describe("an order of the operations on a key", () => {
     assertOrder(counts.stuck, ">", 100);
   });
 
-  test("has every operation within its interval, once, and in the order of the moments", () => {
+  test("places each operation once, within its interval, in time order", () => {
     fc.assert(
       fc.property(histories, (history) => {
         const { verdict, points, blocked } = findLinearization(history);
@@ -59,7 +59,7 @@ describe("an order of the operations on a key", () => {
     );
   });
 
-  test("is given up, not got wrong, when there are too many", () => {
+  test("returns unknown when its step budget is exhausted", () => {
     const set = (n: number): Operation => ({
       id: `c${n}#1`,
       client: `c${n}`,

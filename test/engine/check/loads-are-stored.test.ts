@@ -8,22 +8,22 @@ const IN_VAIN = [100, 200, 300].map((ms) => `c1 getOrLoad a ${ms}..${ms + 50} lo
 const check = (lines: readonly string[], parts: RecordParts = {}) =>
   loadsAreStored.check(record(history(...lines), parts)).map(({ summary }) => summary);
 
-test("a cache that never stores what was loaded is found out", () => {
+test("reports a cache that stores none of three loaded values", () => {
   expect(check(IN_VAIN)).toEqual([
     "The cache stored none of the 3 values that it loaded while nothing was wrong",
   ]);
 });
 
-test("one that does may fail to now and then", () => {
+test("accepts unstored loads if one load was stored, or if there are fewer than three", () => {
   expect(check([...IN_VAIN, "c2 getOrLoad b 500..550"])).toEqual([]);
   expect(check(IN_VAIN.slice(1))).toEqual([]);
 });
 
-test("while its owners are out of reach nothing can be stored", () => {
+test("accepts unstored loads while a replica is paused", () => {
   expect(check(IN_VAIN, { faults: [{ kind: "pause", startMs: 0, endMs: 400, machine: "n2" }] })).toEqual([]);
 });
 
-test("a call of the same key is no reason not to store a value", () => {
+test("a concurrent call operation on the same key does not excuse unstored loads", () => {
   const [call, ...loads] = history("c0 set x 0..900", ...IN_VAIN) as [Operation, ...Operation[]];
   const run = record([{ ...call, kind: "call", f: "near" }, ...loads]);
   expect(loadsAreStored.check(run)).toHaveLength(1);

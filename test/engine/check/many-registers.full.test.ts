@@ -72,7 +72,7 @@ async function levelsOf(text: string): Promise<ReadonlyMap<string, string>> {
   return new Map(checked.value.transactions?.levels.map(({ name, verdict }) => [name, verdict]));
 }
 
-test("registers of thousands of transactions are proven to keep their level by an order of all", async () => {
+test("thousands of register transactions are classified as serializable or only snapshot-isolated", async () => {
   expect(new Set((await levelsOf(history(true))).values())).toEqual(new Set(["valid"]));
   const snapshots = await levelsOf(history(false));
   expect(snapshots.get("strong-snapshot-isolation")).toBe("valid");

@@ -26,18 +26,18 @@ function known(epoch: number, names: string, isChanging = false): KnownMembers {
 
 const FIRST = known(1, "n1 n2 n3");
 
-test("who tells nothing cannot disagree", () => {
+test("accepts machines that report no membership", () => {
   const run = record([], { machines: [machine("n1"), machine("n2")] });
   expect(membersAgree.check(run)).toEqual([]);
 });
 
-test("members that know each other agree, and who has left may know less", () => {
+test("accepts members that agree, even if a drained node has an outdated view", () => {
   expect(check([], FIRST, FIRST, FIRST)).toEqual([]);
   const last = known(3, "n1 n2 s1");
   expect(check([{ atMs: 1, add: ["s1"], drain: ["n3"] }], last, last, FIRST)).toEqual([]);
 });
 
-test("a member that has missed a change, or remembers one that is not complete, is named", () => {
+test("reports a member that missed a membership change or has an incomplete one", () => {
   const last = known(3, "n1 n2 n3 s1");
   expect(check([{ atMs: 1, add: ["s1"] }], last, FIRST, last)).toEqual([
     "n2 takes n1, n2 and n3 for the members when the run ends",
@@ -47,7 +47,7 @@ test("a member that has missed a change, or remembers one that is not complete, 
   ]);
 });
 
-test("a change that is repeated must be made, and one that is given up as a whole or not at all", () => {
+test("a retried membership change must be applied, and an abandoned one fully or not at all", () => {
   const change = { atMs: 1, add: ["s1", "s2"] };
   expect(check([change], FIRST, FIRST, FIRST)).toEqual([
     "the members are n1, n2 and n3 when the run ends, and should be n1, n2, n3, s1 and s2",
@@ -62,7 +62,7 @@ test("a change that is repeated must be made, and one that is given up as a whol
   expect(check([once, { atMs: 2, drain: ["s2"] }], half, half, half)).toEqual([]);
 });
 
-test("a replaced member may stand by, but that excuses no other machine", () => {
+test("accepts a replaced member on standby, but still reports other membership differences", () => {
   const swapped = known(3, "n1 n2 s1");
   const withStandby = { ...swapped, standbys: ["n3"] };
   const add = { atMs: 1, add: ["s1"] };

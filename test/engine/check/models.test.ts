@@ -129,11 +129,11 @@ const cases: Readonly<Record<string, { right: readonly string[][]; wrong: readon
   },
 };
 
-test("every model is tried here", () => {
+test("every model has test cases in this file", () => {
   expect(Object.keys(cases).toSorted()).toEqual(models.map(({ name }) => name).toSorted());
 });
 
-describe.each(Object.entries(cases))("a %s", (model, { right, wrong }) => {
+describe.each(Object.entries(cases))("the %s model", (model, { right, wrong }) => {
   test.each(right)("allows %s, %s, %s ...", (...lines) => {
     expect(check(model, lines).verdict).toBe("linearizable");
   });
@@ -142,7 +142,7 @@ describe.each(Object.entries(cases))("a %s", (model, { right, wrong }) => {
     expect(check(model, lines).verdict).toBe("violation");
   });
 
-  test("begins as it is told to", () => {
+  test("starts from the given initial value", () => {
     const begins: Readonly<Record<string, [Data, string]>> = {
       register: [5, "read -> 5"],
       "cas-register": [5, "cas [5,6]"],
@@ -158,7 +158,7 @@ describe.each(Object.entries(cases))("a %s", (model, { right, wrong }) => {
     expect(check(model, [line]).verdict).toBe("violation");
   });
 
-  test("knows what it does not know, and on which line", () => {
+  test("throws for an unknown operation and names it", () => {
     expect(() => check(model, ["frobnicate 1"])).toThrow(`the model ${model} has no operation "frobnicate"`);
   });
 });
@@ -169,7 +169,7 @@ test.each([
   ["counter", 'add "a"', "a counter counts numbers"],
   ["set", "read -> 1", "a set is read as a list"],
   ["set", "contains 1 -> 5", "contains answers true or false"],
-])("a %s refuses %s", (model, line, message) => {
+])("the %s model rejects the malformed operation %s", (model, line, message) => {
   expect(() => check(model, [line])).toThrow(message);
 });
 
@@ -183,14 +183,14 @@ test.each([
     ["enqueue 1", "enqueue 1", "dequeue -> 1", "dequeue -> 1", "dequeue -> 1"],
     "the dequeue of line 5 returned 1, which had already been dequeued as often as it was enqueued",
   ],
-])("a %s says at a glance what nobody can have put there: %s", (model, lines, summary) => {
+])("the %s model reports an impossible value without searching: %s", (model, lines, summary) => {
   const { findings, steps } = check(model, lines);
   const operations = [{ f: summary.split(" ")[1] }];
   expect(findings).toMatchObject([{ verdict: "violation", summary, operations }]);
   expect(steps).toBe(0);
 });
 
-test("a counter adds fractions as decimals or in floating point, and in no other way", () => {
+test("the counter model accepts decimal and floating-point sums of fractions, and no other value", () => {
   const verdict = (...lines: readonly string[]) => check("counter", lines).verdict;
   expect(verdict("add 0.1", "add 0.2", "read -> 0.3")).toBe("linearizable");
   expect(verdict("add 0.1", "add 0.2", "read -> 0.30000000000000004")).toBe("linearizable");
@@ -200,19 +200,19 @@ test("a counter adds fractions as decimals or in floating point, and in no other
 });
 
 describe("dialects", () => {
-  test("a read of nil found nothing to Jepsen's log, and says nothing in Knossos' EDN", () => {
+  test("a read of nil means absent in a Jepsen log, and unknown in Knossos EDN", () => {
     const lines = ["write 1", "read -> null", "write 1"];
     expect(check("register", lines, "jepsen").verdict).toBe("violation");
     expect(check("register", lines, "edn").verdict).toBe("linearizable");
   });
 
-  test("a failed cas found another value in Jepsen's log, and says nothing in Knossos' EDN", () => {
+  test("a failed cas means a mismatch in a Jepsen log, and is ignored in Knossos EDN", () => {
     const lines = ["write 1", "cas [1,2] !"];
     expect(check("cas-register", lines, "jepsen").verdict).toBe("violation");
     expect(check("cas-register", lines, "edn").verdict).toBe("linearizable");
   });
 
-  test("a cas-register begins with nil in every form, unless the user says something else", () => {
+  test("a cas-register starts as nil in every format, unless an initial value is given", () => {
     for (const format of ["edn", "jepsen", "jsonl", "porcupine"]) {
       expect(check("cas-register", ["cas [null,1]"], format).verdict).toBe("linearizable");
       expect(check("cas-register", ["cas [0,1]"], format).verdict).toBe("violation");
@@ -260,11 +260,11 @@ test.each([
   expect(() => guessed(lines)).toThrow(new RegExp(reason.replaceAll(/[()]/g, "\\$&")));
 });
 
-test("a register that begins with a list may be read as one", () => {
+test("a history that reads a list is guessed as a register if the initial value is a list", () => {
   expect(guessed(["write 1", "read -> [1]"], [1])).toBe("register");
 });
 
-test("whoever names a model decides, but not that transactions are operations on one object", () => {
+test("an explicit model overrides the guess, but a built-in one is rejected for transactions", () => {
   const guess = createModelGuess();
   for (const operation of sequence("write 1", "read -> [1]")) guess.note(operation);
   expect(guess.choose({ model: modelByName("register") }).name).toBe("register");
@@ -274,7 +274,7 @@ test("whoever names a model decides, but not that transactions are operations on
   expect(guess.choose({ model: own })).toBe(own);
 });
 
-test("appends of many clients at once are decided by what reads began with", () => {
+test("twelve concurrent appends are decided within the step budget, using the value that was read", () => {
   const calls = Array.from({ length: 12 }, (_, index) => ({ f: "append", input: `${index} `, output: null }));
   const places = { line: 1, key: "x", result: "ok" } as const;
   const appended = calls.map((call, index) => ({
@@ -302,7 +302,7 @@ test("appends of many clients at once are decided by what reads began with", () 
   expect(verdict(found.slice(1).join(""))).toBe("violation");
 });
 
-test.runIf(isFull)("a key with many texts of its own takes no longer for each of them", () => {
+test.runIf(isFull)("the kv model checks 20,000 distinct values of one key within the test timeout", () => {
   const lines = Array.from({ length: 20_000 }, (_, index) => [`put "v${index}"`, `get -> "v${index}"`]);
   expect(check("kv", lines.flat()).verdict).toBe("linearizable");
 });

@@ -13,7 +13,7 @@ import { certificateOf, history, record, violationsOf } from "./history-builder.
 const summaryOf = (...lines: string[]) => violationsOf(linearizable, ...lines).map(({ summary }) => summary);
 
 describe("compareAndSet", () => {
-  test("that is right is right", () => {
+  test("a correct chain of operations has no violation", () => {
     expect(
       summaryOf(
         "c1 set a 0..1",
@@ -25,7 +25,7 @@ describe("compareAndSet", () => {
     ).toEqual([]);
   });
 
-  test("two that replace one value", () => {
+  test("two successes that replace the same value are a violation", () => {
     const [violation] = violationsOf(
       linearizable,
       "c1 set a 0..1",
@@ -39,13 +39,13 @@ describe("compareAndSet", () => {
     expect(violation?.notes).toContain('compareAndSet c2#1 replaced "a" by "c".');
   });
 
-  test("one that overlooks what was set in between", () => {
+  test("a success that expected an overwritten value is a violation", () => {
     const lines = ["c1 set a 0..1", "c2 set x 2..3", "c1 compareAndSet b 4..5 expects=a"];
     expect(violationsOf(linearizable, ...lines)).toHaveLength(1);
     expect(violationsOf(regular, ...lines)).toHaveLength(1);
   });
 
-  test("one that replaces a value that was deleted, that nobody wrote, or whose time was over", () => {
+  test("a success that expected a deleted, never written or expired value is a violation", () => {
     const replacing = "c1 compareAndSet b 40..50 expects=a";
     expect(violationsOf(linearizable, "c1 set a 0..1", "c2 delete 2..3", replacing)).toHaveLength(1);
     expect(violationsOf(noResurrection, "c1 set a 0..1", "c2 delete 2..3", replacing)).toHaveLength(1);
@@ -53,7 +53,7 @@ describe("compareAndSet", () => {
     expect(violationsOf(noExpiredHit, "c1 set a 0..1 ttl=10", replacing)).toHaveLength(1);
   });
 
-  test("whose value was not seen may have happened or not", () => {
+  test("an indeterminate one may have taken effect or not, unless its value was read", () => {
     const open = ["c1 set a 0..1", "c1 compareAndSet b 2..5? expects=a"];
     expect(summaryOf(...open, "c2 get a 8..9")).toEqual([]);
     expect(summaryOf(...open, "c2 get b 8..9")).toEqual([]);
@@ -65,7 +65,7 @@ describe("compareAndSet", () => {
     expect(summaryOf(...two, "c3 get c 8..9", "c3 get a 10..11")).toHaveLength(1);
   });
 
-  test("that found another value is a read of it", () => {
+  test("a mismatch counts as a read of the value it found", () => {
     expect(violationsOf(monotonicReads, "c1 set a 0..1", "c1 set b 2..3", "c2 get b 4..5")).toEqual([]);
     const old = ["c1 set a 0..1", "c1 set b 2..3", "c2 get b 4..5", "c2 compareAndSet c 6..7 found=a"];
     expect(violationsOf(monotonicReads, ...old)).toHaveLength(1);
@@ -73,7 +73,7 @@ describe("compareAndSet", () => {
     expect(summaryOf("c1 set a 0..1", "c2 compareAndSet c 6..7 found=-")).toHaveLength(1);
   });
 
-  test("that replaced a value for good ends the time to live of that value, and begins its own", () => {
+  test("a success replaces the old value's TTL with its own", () => {
     const chain = (first: string, then: string) => [
       `c1 set a 0..1${first}`,
       `c1 compareAndSet b 2..3 expects=a${then}`,
@@ -84,7 +84,7 @@ describe("compareAndSet", () => {
     expect(summaryOf(...chain(" ttl=10", ""))).toHaveLength(1);
   });
 
-  test("that the policy refuses has not happened, which nobody is blamed for", () => {
+  test("a rejection as not-supported has no effect and is not a violation", () => {
     const refused = ["c1 set a 0..1", "c1 compareAndSet b 2..3! expects=a error=not-supported"];
     expect(operationsEnd.check(record(history(...refused), { settleMs: 0 }))).toEqual([]);
     const get = ["c1 get - 2..3! error=not-supported"];
@@ -98,7 +98,7 @@ describe("compareAndSet", () => {
 describe("touch", () => {
   const kept = ["c1 set a 0..1 ttl=10", "c2 touch 4..5 ttl=30"];
 
-  test("lets a value live longer, and no longer than that", () => {
+  test("extends a value's TTL, and a hit after the new TTL is a violation", () => {
     expect(violationsOf(noExpiredHit, ...kept, "c3 get a 34..35")).toEqual([]);
     expect(certificateOf(violationsOf(noExpiredHit, ...kept, "c3 get a 35.1..36"))).toEqual([
       "c1#1",
@@ -107,7 +107,7 @@ describe("touch", () => {
     ]);
   });
 
-  test("that is acknowledged in time keeps it from being missed", () => {
+  test("that is acknowledged before expiry makes a miss within the new TTL a violation", () => {
     expect(summaryOf(...kept, "c3 get - 34..35")).toEqual([]);
     expect(summaryOf(...kept, "c3 get - 20..21")).toHaveLength(1);
     const survive = acknowledgedWritesSurvive.check(
@@ -116,7 +116,7 @@ describe("touch", () => {
     expect(survive).toHaveLength(1);
   });
 
-  test("whose end nobody knows may have let it live longer, or not", () => {
+  test("that is indeterminate may or may not have extended the TTL", () => {
     const open = ["c1 set a 0..1 ttl=10", "c2 touch 4..5? ttl=30"];
     for (const answer of ["a", "-"]) {
       expect(summaryOf(...open, `c3 get ${answer} 20..21`)).toEqual([]);
@@ -128,33 +128,33 @@ describe("touch", () => {
     ).toHaveLength(1);
   });
 
-  test("that may have touched another value promises nothing of this one", () => {
+  test("that is concurrent with a set may have extended either value", () => {
     const two = ["c1 set a 0..1 ttl=10", "c4 set b 2..6", "c2 touch 4..5 ttl=30"];
     expect(summaryOf(...two, "c3 get b 8..9", "c5 get - 20..21")).toHaveLength(1);
     const other = ["c1 set a 0..1 ttl=10", "c4 set b 2..6 ttl=10", "c2 touch 4..5 ttl=30"];
     expect(summaryOf(...other, "c3 get b 8..9", "c5 get - 20..21")).toEqual([]);
   });
 
-  test("of two at once only one need count", () => {
+  test("that is concurrent with another touch may be overridden by it", () => {
     const two = ["c1 set a 0..1 ttl=10", "c2 touch 4..6 ttl=30", "c4 touch 5..7 ttl=8"];
     expect(summaryOf(...two, "c3 get - 16..17")).toEqual([]);
     const inTurn = ["c1 set a 0..1 ttl=10", "c2 touch 4..5 ttl=30", "c4 touch 6..7 ttl=8"];
     expect(summaryOf(...inTurn, "c3 get - 16..17")).toHaveLength(1);
   });
 
-  test("while which the time ends may let the value be missed, and found again", () => {
+  test("that overlaps the expiry allows a miss followed by a hit", () => {
     const late = ["c1 set a 0..1 ttl=10", "c2 touch 9..13 ttl=30", "c3 get - 11..12", "c3 get a 14..15"];
     expect(summaryOf(...late)).toEqual([]);
     // Without it what is gone is gone.
     expect(summaryOf(...late.filter((line) => !line.includes("touch")))).toHaveLength(1);
   });
 
-  test("cannot bring back what had expired before it began", () => {
+  test("cannot revive a value that had already expired", () => {
     const dead = ["c1 set a 0..1 ttl=10", "c2 touch 12..13 ttl=30"];
     expect(violationsOf(noExpiredHit, ...dead, "c3 get a 14..15")).toHaveLength(1);
   });
 
-  test("finds a value only where one may have been", () => {
+  test("that reports a value is a violation if the key must have been empty", () => {
     const found = 'says that it found a value in "k", but the key must have been empty';
     const touch = "c2 touch 12..13 ttl=30";
     for (const before of [
@@ -177,25 +177,25 @@ describe("touch", () => {
     for (const before of mayBe) expect(violationsOf(linearizable, ...before, touch)).toEqual([]);
   });
 
-  test("that found nothing is a miss", () => {
+  test("that found nothing counts as a miss", () => {
     expect(summaryOf("c1 set a 0..1", "c2 touch 4..5 ttl=30 found=-")).toHaveLength(1);
     expect(summaryOf("c1 set a 0..1", "c1 delete 2..3", "c2 touch 4..5 ttl=30 found=-")).toEqual([]);
   });
 });
 
 describe("getOrLoad", () => {
-  test("that found something is a read", () => {
+  test("that found a value counts as a read", () => {
     expect(summaryOf("c1 set a 0..1", "c1 set b 2..3", "c2 getOrLoad c 4..5 found=a")).toHaveLength(1);
     expect(summaryOf("c1 set a 0..1", "c1 set b 2..3", "c2 getOrLoad c 4..5 found=b")).toEqual([]);
   });
 
-  test("that loaded and stored is a write in its own time", () => {
+  test("that loaded and stored a value counts as a write during its interval", () => {
     expect(summaryOf("c2 getOrLoad c 4..9", "c1 get c 5..6", "c1 get c 10..11")).toEqual([]);
     expect(summaryOf("c2 getOrLoad c 4..9", "c1 get - 10..11")).toHaveLength(1);
     expect(summaryOf("c1 set a 0..1", "c2 getOrLoad c 4..9", "c1 get a 10..11")).toHaveLength(1);
   });
 
-  test("that loaded what the cache may not have kept promises nothing", () => {
+  test("whose loaded value may not have been stored counts as an indeterminate write", () => {
     const loaded = "c2 getOrLoad c 4..9 loaded=unstored";
     for (const answer of ["a", "c"])
       expect(summaryOf("c1 set a 0..1", loaded, `c1 get ${answer} 10..11`)).toEqual([]);
@@ -203,13 +203,13 @@ describe("getOrLoad", () => {
   });
 });
 
-test("a certificate shows what clients asked for, each once", () => {
+test("a counterexample lists a compareAndSet once, as the client issued it", () => {
   const operations = history("c1 set a 0..1", "c2 set x 2..3", "c1 compareAndSet b 4..5 expects=a");
   const violations = asRecorded(linearizable.check(record(operations)), operations);
   expect(violations[0]?.operations).toEqual(operations);
 });
 
-test("other checkers are told of them in their own words", () => {
+test("recordedRun exports compareAndSet, touch and getOrLoad as read, write and cas", () => {
   const { operations } = recordedRun(
     record(
       history(

@@ -3,11 +3,11 @@ import { createNoExpiredHit, noExpiredHit } from "../../../sim/engine/check/inva
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import { certificateOf, history, record, type RecordParts, violationsOf } from "./history-builder.ts";
 
-test("a hit up to the end of the write + ttl is right", () => {
+test("accepts a hit up to the write's end plus its TTL", () => {
   expect(violationsOf(noExpiredHit, "c1 set a 0..10 ttl=100", "c2 get a 110..111")).toEqual([]);
 });
 
-test("a later hit is wrong, and the first one is shown with its write", () => {
+test("reports the first hit after expiry, together with its write", () => {
   const violations = violationsOf(
     noExpiredHit,
     "c1 set a 0..10 ttl=100",
@@ -34,13 +34,13 @@ test("an indeterminate write counts from the moment its client gave up", () => {
   expect(violationsOf(noExpiredHit, "c1 set a 0..10? ttl=100", "c2 get a 111..112")).toHaveLength(1);
 });
 
-test("an open write, a failed write and an unknown value are other checks' business", () => {
+test("ignores hits of unfinished writes, failed writes and unknown values", () => {
   expect(violationsOf(noExpiredHit, "c1 set a 0.. ttl=100", "c2 get a 900..901")).toEqual([]);
   expect(violationsOf(noExpiredHit, "c1 set a 0..1! ttl=100", "c2 get a 900..901")).toEqual([]);
   expect(violationsOf(noExpiredHit, "c1 set a 0..1 ttl=100", "c2 get ghost 900..901")).toEqual([]);
 });
 
-test("one violation a key", () => {
+test("reports one violation per key, for its earliest expired hit", () => {
   const lines = ["k1", "k2"].flatMap((key) => [
     `c1 set a${key} 0..1 ttl=1 key=${key}`,
     `c2 get a${key} 5..6 key=${key}`,
@@ -53,7 +53,7 @@ test("one violation a key", () => {
   ]);
 });
 
-test("a request that a busy machine took up when its client had given up counts from then on", () => {
+test("counts the TTL from when a busy machine began a write whose client had given up", () => {
   const takenAt = (ms: number, ...lines: string[]) => {
     const operations = history("c1 set a 0..10? ttl=100", ...lines);
     const taken = operations.map((each) => (each.kind === "set" ? { ...each, takenUs: ms * 1000 } : each));
@@ -70,12 +70,12 @@ test("a request that a busy machine took up when its client had given up counts 
   expect(takenAt(5, "c2 get a 111..112")[0]?.notes).toHaveLength(1);
 });
 
-test("clocks that differ are no excuse: a system that was told of them is early, never late", () => {
+test("clock skew does not excuse a hit after expiry", () => {
   const operations = history("c1 set a 0..10 ttl=100", "c2 get a 111..112");
   expect(noExpiredHit.check(record(operations, { clockSkewMs: 50 }))).toHaveLength(1);
 });
 
-describe("a copy", () => {
+describe("a value read from a near cache", () => {
   const withCopies = createNoExpiredHit({ copies: "near" });
   const readAt = (ms: number, output: string | null): Operation => {
     const [read] = history(`c2 get - ${ms}..${ms}`);
@@ -84,20 +84,20 @@ describe("a copy", () => {
   const check = (read: Operation, parts: RecordParts = {}) =>
     withCopies.check(record([...history("c1 set a 0..10 ttl=100"), read], parts));
 
-  test("is read like any value", () => {
+  test("is a violation after its TTL", () => {
     expect(check(readAt(110, "a"))).toEqual([]);
     expect(check(readAt(111, null))).toEqual([]);
     expect(check(readAt(111, "a"))[0]?.summary).toMatch(/found "a" in "k", which had expired by 110.000 ms/);
     expect(noExpiredHit.check(record([...history("c1 set a 0..10 ttl=100"), readAt(111, "a")]))).toEqual([]);
   });
 
-  test("lives by the clock of its machine, which may run slow", () => {
+  test("may be served longer if its machine's clock runs slow", () => {
     const ownTimeUs = (_machine: string, fromUs: number, untilUs: number) => 0.9 * (untilUs - fromUs);
     expect(check(readAt(120, "a"), { ownTimeUs })).toEqual([]);
     expect(check(readAt(122, "a"), { ownTimeUs })).toHaveLength(1);
   });
 
-  test("ends while its machine stands still, since the clock goes on", () => {
+  test("still expires while its machine is paused", () => {
     const run = record([...history("c1 set a 0..10 ttl=100"), readAt(600, "a")]);
     const paused = { ...run, ownTimeUs: () => 50_000 };
     const clockTimeUs = run.ownTimeUs;

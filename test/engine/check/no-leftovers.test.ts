@@ -14,14 +14,14 @@ function check(operations: readonly string[], ...machines: readonly MachineEnd[]
   return noLeftovers.check(record(history(...operations), { machines, settleMs: 10, endMs: 20_000 }));
 }
 
-test("what is left of work that is over must stay within what background work needs", () => {
+test("reports a machine with more open requests at the end than background work needs", () => {
   expect(check(["c1 set a 0..1"], machine("n1", 3), machine("n2", 0), machine("n3"))).toEqual([]);
   expect(check(["c1 set a 0..1"], machine("n1", 3), machine("n2", 4)).map(({ summary }) => summary)).toEqual([
     "n2 had 4 open requests at 20000.000 ms, 3 at most were expected",
   ]);
 });
 
-test("machines are looked at before the last reads begin, too", () => {
+test("also checks for leftover requests before the final reads begin", () => {
   const settled = [late(machine("n1", 3)), late(machine("n2", 4))];
   const run = record(history("c1 get - 9000..9010 on=n2"), { settleMs: 9000, endMs: 20_000 });
   expect(noLeftovers.check({ ...run, settled }).map(({ summary }) => summary)).toEqual([
@@ -29,7 +29,7 @@ test("machines are looked at before the last reads begin, too", () => {
   ]);
 });
 
-test("only in a plan with fixed times may one of the last operations have left something on its machine", () => {
+test("leftovers of a last-moment operation are excused only in a plan with fixed times", () => {
   const machines = [machine("n1", 4), machine("n2", 4)];
   const run = record(history("c1 set a 9..11 on=n1"), { machines, settleMs: 10, endMs: 20 });
   expect(noLeftovers.check(run).map(({ summary }) => summary.slice(0, 2))).toEqual(["n2"]);

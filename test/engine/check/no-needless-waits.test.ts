@@ -18,18 +18,18 @@ function runOf(lines: readonly string[], parts: RecordParts = {}, plan: Partial<
   };
 }
 
-describe("an operation that waits without need", () => {
+describe("the no-needless-waits invariant", () => {
   const late = (lines: readonly string[], parts?: RecordParts, plan?: Partial<Plan>) =>
     noNeedlessWaits
       .check(runOf(lines, parts, plan))
       .flatMap(({ operations }) => operations.map(({ id }) => id));
 
-  test("takes at least a message longer than its policy needs", () => {
+  test("reports an operation that is at least one message delay slower than its policy needs", () => {
     expect(late(["c1 get a 20..22.999", "c1 set b 30..34.999"])).toEqual([]);
     expect(late(["c1 get a 20..23", "c1 set b 30..35"])).toEqual(["c1#1", "c1#2"]);
   });
 
-  test("is told with the time that it needs", () => {
+  test("states the required round trips and their duration in the violation", () => {
     const [violation] = noNeedlessWaits.check(runOf(["c1 get a 20..120"]));
     expect(violation?.summary).toBe(
       "1 operation took longer than 1 round trip of 2.000 ms while nothing was wrong; the first was get c1#1 on n1 " +
@@ -37,7 +37,7 @@ describe("an operation that waits without need", () => {
     );
   });
 
-  test("may be as quick as its policy is for a node that has changed the key last", () => {
+  test("applies the policy's lower round trip count to a node that last wrote the key", () => {
     const lines = ["c1 set a 20..22", "c1 get a 30..32", "c1 set b 40..43", "c2 set c 50..54 on=n2"];
     const lateAgain = (again?: number) =>
       noNeedlessWaits
@@ -47,7 +47,7 @@ describe("an operation that waits without need", () => {
     expect(lateAgain(1)).toEqual(["c1#3"]);
   });
 
-  test("may wait for its loader", () => {
+  test("allows getOrLoad the time that its loader takes", () => {
     const loads = [{ operation: "c1#1", machine: "n1", key: "k", fromUs: 22_000, untilUs: 62_000 }];
     expect(late(["c1 getOrLoad a 20..64"], { loads })).toEqual([]);
     expect(late(["c1 getOrLoad a 20..67"], { loads })).toEqual(["c1#1"]);
@@ -72,12 +72,12 @@ describe("an operation that waits without need", () => {
       { network: { latency: { kind: "uniform", min: 1, max: 2 }, loss: 0, duplicate: 0, reorder: 0 } },
     ],
     ["takes detours", ["c1 get a 20..50"], {}, { detours: { "send-twice": 1 } }],
-  ] as const)("is not known where the cluster %s", (_, lines, parts, plan) => {
+  ] as const)("reports nothing if the cluster %s", (_, lines, parts, plan) => {
     expect(late(lines, parts as RecordParts, plan as Partial<Plan>)).toEqual([]);
   });
 });
 
-describe("when a run has settled", () => {
+describe("the limit on messages after a run has settled", () => {
   const reads = ["c1 get a 20..22", "c2 get a 30..32 on=n2", "c3 get a 40..42 on=n3", "c1 get a 50..52"];
   const owners = () => ["n1", "n2", "n3"];
   const found = (requests: number, lines = reads) =>
@@ -91,14 +91,14 @@ describe("when a run has settled", () => {
       })
       .map(({ summary }) => summary);
 
-  test("each reader may ask every other owner once, and the first may write", () => {
+  test("allows each read one request per other replica, and the first read a write-back", () => {
     expect(found(12)).toEqual([]);
     expect(found(13)).toEqual([
       "After the run had settled, nodes sent 13 requests for 4 reads, which need 12 at most",
     ]);
   });
 
-  test("a primary may change while a node still misses the answer to its last ping", () => {
+  test("allows a change of primary while a node's last ping is unanswered after a fault", () => {
     const pause = { kind: "pause", machine: "n2", startMs: 0, endMs: 5 } as const;
     function isBroken(latenciesMs: readonly (number | null)[], asked = 1, faults = [pause]): boolean {
       const notes = latenciesMs.map((latencyMs, atUs) => ({
@@ -131,7 +131,7 @@ describe("when a run has settled", () => {
     expect(isBroken([1, null], 1, [])).toBe(true);
   });
 
-  test("soon after a fault, a writer may still hand each other replica one hint", () => {
+  test("allows a writer one hinted handoff per replica shortly after a fault", () => {
     function isBroken(readCount: number, storeCount: number, healMs: number): boolean {
       const run = runOf(
         ["c1 set a 1..2", "c1 set b 3..4", "c1 get b 3020..3022"],
@@ -154,11 +154,11 @@ describe("when a run has settled", () => {
     expect(isBroken(6, 1, 1000)).toBe(true);
   });
 
-  test("readers at the same time may have more to do", () => {
+  test("does not apply to concurrent reads", () => {
     expect(found(100, ["c1 get a 20..25", "c2 get a 24..26"])).toEqual([]);
   });
 
-  test("who waits for longer than a retry may ask again", () => {
+  test("allows extra requests from a read that outlasts the retry interval", () => {
     expect(found(14, [...reads.slice(0, 3), "c1 get a 50..160"])).toEqual([]);
   });
 });

@@ -7,11 +7,11 @@ function check(...rejections: readonly Rejection[]) {
   return noUnhandledRejection.check(record([], { rejections }));
 }
 
-test("a run without errors is right", () => {
+test("accepts a run without uncaught errors", () => {
   expect(check()).toEqual([]);
 });
 
-test("every error that nobody handled is told, equal ones once", () => {
+test("reports every unhandled error, grouping identical ones", () => {
   const violations = check(
     { machine: null, message: "unhandled rejection: Error: lost" },
     { machine: "n2", message: "uncaught: TypeError: no" },

@@ -6,17 +6,17 @@ function check(lines: readonly string[], parts: RecordParts = {}) {
   return operationsEnd.check(record(history(...lines), { settleMs: 5000, endMs: 10_000, ...parts }));
 }
 
-describe("before the system must have settled", () => {
-  test("any answer in time will do", () => {
+describe("operations-end, before the settling time", () => {
+  test("accepts any result that arrives in time", () => {
     const lines = ["c1 set a 0..500", "c2 get - 0..500?", "c3 get - 0..500!", "c4 get - 0..550 error=late"];
     expect(check(lines)).toEqual([]);
   });
 
-  test("the system's own answer that a deadline passed is an answer", () => {
+  test("accepts a deadline error that the system itself returns in time", () => {
     expect(check(["c1 set a 0..500? error=deadline"])).toEqual([]);
   });
 
-  test("an operation that its client gave up on, an open one and a late one are wrong", () => {
+  test("reports abandoned, unfinished and late operations", () => {
     const violations = check([
       "c1 get - 0..550? error=deadline",
       "c2 get - 1..",
@@ -40,7 +40,7 @@ describe("before the system must have settled", () => {
     ]);
   });
 
-  test("where operations queue by key, the deadline counts from an operation's turn", () => {
+  test("counts the deadline from an operation's turn if operations queue by key", () => {
     const recovery = { boundMs: 0, changeMs: 0, retryMs: 100, triesForMs: Infinity, queuesByKey: true };
     const first = "c1 set a 0..490? error=unavailable";
     const late = (more: string, parts: RecordParts = { recovery }) =>
@@ -53,7 +53,7 @@ describe("before the system must have settled", () => {
     expect(late("200..")).toBe(1);
   });
 
-  test("an operation keeps its turn until its machine has answered, also if its client has given up", () => {
+  test("lets an abandoned operation block the key's queue until its machine responds", () => {
     const recovery = { queuesByKey: true, hasOneDeadline: true };
     function late(first: string, second: string, answeredMs?: number): number {
       const run = record(
@@ -70,7 +70,7 @@ describe("before the system must have settled", () => {
     expect(late("0..51", "505..1055")).toBe(1);
   });
 
-  test("where requests carry no deadline, that of the plan counts", () => {
+  test("uses the plan's deadline if requests carry none", () => {
     const late = (line: string, hasOneDeadline: boolean): number => {
       const impatient = history(line).map((operation) => ({ ...operation, deadlineUs: 1000 }));
       const run = record(impatient, { settleMs: 5000, endMs: 10_000, recovery: { hasOneDeadline } });
@@ -81,7 +81,7 @@ describe("before the system must have settled", () => {
     expect(late("c1 get - 0..600", true)).toBe(1);
   });
 
-  test("hundreds of failures of a kind are one violation that shows the first three", () => {
+  test("merges 300 failures of one kind into one violation with three examples", () => {
     const lines = Array.from({ length: 300 }, (_, index) => `c${index} get - ${index}..`);
     const [violation, ...others] = check(lines);
     expect(others).toEqual([]);
@@ -92,8 +92,8 @@ describe("before the system must have settled", () => {
   });
 });
 
-describe("once the system must have settled", () => {
-  test("operations must succeed", () => {
+describe("operations-end, after the settling time", () => {
+  test("reports failed and indeterminate operations", () => {
     expect(check(["c1 set a 5000..5001", "c2 get a 5002..5003"])).toEqual([]);
     const violations = check(["c1 set a 4999..5001?", "c2 set b 5000..5001?", "c3 get - 5000..5001!"]);
     expect(violations.map(({ summary }) => summary)).toEqual([
@@ -104,7 +104,7 @@ describe("once the system must have settled", () => {
     ]);
   });
 
-  test("a machine that stands by may reject requests, but must respond", () => {
+  test("allows a standby machine to reject requests, but not to ignore them", () => {
     const members = { epoch: 3, members: ["n1", "n2", "s1"], isChanging: false, standbys: ["n3"] };
     const machines = [{ machine: "n1", incarnation: 1, isUp: true, bootedAtUs: 0, replicas: [], members }];
     expect(check(["c1 get - 5000..5001! on=n3"], { machines })).toEqual([]);
@@ -112,20 +112,20 @@ describe("once the system must have settled", () => {
     expect(check(["c1 get - 5000.. on=n3"], { machines })).toHaveLength(1);
   });
 
-  test("an error that only repeats the result is left out", () => {
+  test("omits an error name that only repeats the result from the summary", () => {
     const [violation] = check(["c2 set b 5000..5001? error=indeterminate"]);
     expect(violation?.summary).toContain("1 operation indeterminate after");
   });
 
-  test("a machine must be up", () => {
+  test("reports an operation for which no machine was up", () => {
     expect(check(["c1 get - 10..10! on=none error=refused"])).toEqual([]);
     const violations = check(["c1 get - 6000..6000! on=none error=refused"]);
     expect(violations[0]?.summary).toMatch(/^No machine was up for 1 operation: get c1#1/);
   });
 });
 
-describe("excused", () => {
-  test("operations whose machine crashed while they ran", () => {
+describe("operations-end", () => {
+  test("excuses operations whose machine crashed while they ran", () => {
     const lines = ["c1 get - 100..650? error=deadline", "c2 get - 100..300? error=crashed"];
     expect(check(lines, { crashes: { "n1@1": 300 } })).toEqual([]);
     expect(check(lines, { crashes: { "n1@1": 100, "n1@2": 9000 } })).toEqual([]);
@@ -134,20 +134,20 @@ describe("excused", () => {
     expect(check(lines, { crashes: { "n2@1": 300 } })).toHaveLength(1);
   });
 
-  test("but not operations that had ended before the crash", () => {
+  test("does not excuse operations that failed before the crash", () => {
     expect(check(["c1 get - 6000..6010!"], { crashes: { "n1@1": 6011 } })).toHaveLength(1);
   });
 
-  test("also after settling", () => {
+  test("excuses an operation hit by a crash after the settling time", () => {
     expect(check(["c1 get - 6000..6100? error=crashed"], { crashes: { "n1@1": 6100 } })).toEqual([]);
   });
 
-  test("open operations whose time was not up when the run ended", () => {
+  test("excuses unfinished operations whose deadline is after the end of the run", () => {
     expect(check(["c1 get - 9451.."])).toEqual([]);
     expect(check(["c1 get - 9450.."])).toHaveLength(1);
   });
 
-  test("operations whose machine had less time for itself than the deadline gives", () => {
+  test("extends the deadline by the time that the machine was paused", () => {
     const without = (lostMs: number) => ({
       ownTimeUs: (_machine: string, fromUs: number, untilUs: number) => untilUs - fromUs - lostMs * 1000,
     });
@@ -164,7 +164,7 @@ describe("excused", () => {
     expect(check(["c1 get - 6000..6010!"], without(10))).toHaveLength(1);
   });
 
-  test("in a plan with fixed times, a final read during which the network held a message back", () => {
+  test("excuses a failed final read during a long message delay, in a plan with fixed times", () => {
     const during = (fromMs: number, untilMs: number) => ({
       longJourneys: [
         { fromUs: 1_000_000, untilUs: 1_500_000 },
@@ -181,7 +181,7 @@ describe("excused", () => {
     expect(check(["c1 get - 6000..6550? error=deadline"], during(5000, 7000))).toHaveLength(1);
   });
 
-  test("where no machine was up there is no such time", () => {
+  test("does not look up pause time for an operation that reached no machine", () => {
     const ownTimeUs = () => {
       throw new Error("there is no machine to ask");
     };
@@ -189,7 +189,7 @@ describe("excused", () => {
   });
 });
 
-describe("in a plan with progress", () => {
+describe("operations-end, in a plan that retries until success", () => {
   const run = record(history("c1 get - 6000..6500!", "c1 get - 6500..7000!", "c2 get - 6000..6010"), {
     settleMs: 5000,
     endMs: 10_000,
@@ -200,11 +200,11 @@ describe("in a plan with progress", () => {
   const demanding = (...ids: string[]) =>
     operationsEnd.check({ ...run, history: renamed, progress: { demanded: new Set(ids) } });
 
-  test("an attempt may fail", () => {
+  test("accepts a failed attempt that is not the last", () => {
     expect(demanding("c2#1")).toEqual([]);
   });
 
-  test("the last one may not, whatever the network or the machine does", () => {
+  test("reports an operation whose last attempt fails", () => {
     expect(demanding("c1#1~2", "c2#1")).toMatchObject([
       { operations: [{ id: "c1#1~2" }], notes: ["None of 2 attempts since 6000.000 ms succeeded."] },
     ]);

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { checkRecording } from "../../../sim/engine/check/check-recording.ts";
 import { check, NOTHING_READ, sequence } from "./check-text.ts";
 
-describe("what is about several things at once is not taken for one", () => {
+describe("a history over several objects is not checked as a single object", () => {
   test.each([
     [
       "inserts that exclude each other",
@@ -21,7 +21,7 @@ describe("what is about several things at once is not taken for one", () => {
       ["write 1", "read {:x nil} -> 1"],
       'the read is called with {"x":null}',
     ],
-  ])("%s", async (_, calls, problem) => {
+  ])("reports the problem for %s", async (_, calls, problem) => {
     expect(await check(sequence(...calls))).toContain(problem);
   });
 });
@@ -38,7 +38,7 @@ test.each([
   expect(checked).toMatchObject({ ok: true, value: { report: { verdict: "valid", keyCount: 1 } } });
 });
 
-test("where nothing is read it is said that nothing can be wrong", async () => {
+test("a history without reads gets a note that it cannot show a violation", async () => {
   expect(await check(sequence("write 1", "write 2"))).toMatchObject({
     verdict: "linearizable",
     notes: [NOTHING_READ],
@@ -48,20 +48,20 @@ test("where nothing is read it is said that nothing can be wrong", async () => {
   expect(await check(sequence("acquire"))).toMatchObject({ notes: [] });
 });
 
-describe("answers that say more than a model hears are not passed over", () => {
+describe("results that the guessed model would ignore", () => {
   test.each([
     ["a cas that returned false", ["write 1", "cas [5 6] -> false"], "its type is :fail", "cas-register"],
     ["a lock that was not got", ["acquire", "acquire -> false"], "its type is :fail", "lock"],
     ["permits", ["acquire nil -> :permit-1", "acquire nil -> :permit-2"], "a permit or a token", "lock"],
     ["tokens", ["acquire nil -> 5"], "a permit or a token", "lock"],
     ["new values of a counter", ["inc nil -> 1", "inc nil -> 1"], "perhaps a new value", "counter"],
-  ])("%s", async (_, calls, problem, model) => {
+  ])("are rejected with a hint to use --model: %s", async (_, calls, problem, model) => {
     const told = await check(sequence(...calls));
     expect(told).toContain(problem);
     expect(told).toContain(`--model ${model} `);
   });
 
-  test("but those that only repeat the call, or say that all went well, are no news", async () => {
+  test("are accepted if they only echo the input or confirm success", async () => {
     const calls = ["add 5", "add 6 -> true", "add 7 -> #object[shop.Row 0x1f]", "read -> 18"];
     expect(await check(sequence(...calls))).toMatchObject({ model: "counter", verdict: "linearizable" });
     // As Knossos completes calls.

@@ -1,16 +1,16 @@
 import { describe, expect, test } from "vitest";
 import { check, edn, NOTHING_READ, sequence } from "./check-text.ts";
 
-describe("who is a client", () => {
+describe("telling clients from the nemesis in a history", () => {
   test.each([":worker", '"7"', '["n1" 3]', '{:node "n1"}', "true", '"nemesis-client"', "1.5"])(
-    "%s is one if it reads",
+    "a process named %s counts as a client if it reads",
     async (name) => {
       const text = sequence("write 1") + sequence("read -> 9").replaceAll(":process 0", `:process ${name}`);
       expect(await check(text)).toMatchObject({ verdict: "violation", clientCount: 2, nemesisEventCount: 0 });
     },
   );
 
-  test("a nemesis may have any name, if it does what no model knows and never hears how it went", async () => {
+  test("a process with only unknown, indeterminate operations counts as the nemesis, whatever its name", async () => {
     const text = edn(":chaos invoke kill", ":chaos info kill") + sequence("write 1");
     expect(await check(text)).toMatchObject({ model: "register", clientCount: 1, nemesisEventCount: 2 });
     const keyed = edn(":chaos invoke kill", ":chaos info kill") + sequence("write [1 5]", "read [2 nil]");
@@ -23,10 +23,10 @@ describe("who is a client", () => {
   });
 });
 
-describe("fields by other names", () => {
+describe("alternative field names in a history", () => {
   const calls = ["write 1", "write 2", "read -> 1"];
 
-  test.each(["k", "object", "register", "queue"])("%s is a key", async (name) => {
+  test.each(["k", "object", "register", "queue"])("the field %s is read as the key", async (name) => {
     const keys = ["x", "x", "y", "y", "x", "x"];
     const text = sequence(...calls).replaceAll("}", () => `, :${name} ${keys.shift()}}`);
     expect(await check(text)).toMatchObject({
@@ -37,26 +37,26 @@ describe("fields by other names", () => {
     });
   });
 
-  test("a timestamp is a time, if it reads like one", async () => {
+  test("the field ts is read as the time only if its values look like times", async () => {
     const text = (times: string[]): string =>
       sequence(...calls).replaceAll("}", () => `, :ts ${times.shift()}}`);
     expect(await check(text(["1", "2", "5", "6", "3", "4"]))).toMatch(/say --order lines or --order times$/);
     expect(await check(text(["a", "b", "c", "d", "e", "f"]))).toMatchObject({ verdict: "violation" });
   });
 
-  test("a value must be called so, since nothing would be wrong without values", async () => {
+  test("a history with :result instead of :value is rejected with a hint", async () => {
     const text = sequence("write 1", "read -> 9").replaceAll(":value", ":result");
     expect(await check(text)).toMatch(/^1: the event has no :value, but "result": use the field value/);
   });
 
-  test("others are not read, which is said", async () => {
+  test("unknown fields are ignored and listed in a note", async () => {
     const text = sequence("write 1").replaceAll("}", ", :shard 7, :node n1}");
     expect(await check(text)).toMatchObject({
       notes: [expect.stringMatching(/^ignored fields: shard\./), NOTHING_READ],
     });
   });
 
-  test("names may be texts in EDN, and have their colon in JSON", async () => {
+  test("field names may be strings in EDN, and may start with a colon in JSON", async () => {
     const text = sequence("write 1", "read -> 9");
     expect(await check(text.replaceAll(/:(process|type|f|value) /g, '"$1" '))).toMatchObject({
       verdict: "violation",

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { formatByName } from "../../../sim/engine/check/formats/history-format.ts";
 import { check, edn, NOTHING_READ } from "./check-text.ts";
 
-describe("what came first", () => {
+describe("the order of events in a history", () => {
   const first = [
     "0 invoke write 1 @1000",
     "0 ok write 1 @2000",
@@ -12,7 +12,7 @@ describe("what came first", () => {
   const second = ["1 invoke read @3000", "1 ok read 1 @4000"];
   const stale = ["1 invoke read @7000", "1 ok read 1 @8000"];
 
-  test("is refused where lines and times disagree and it matters, until the user decides", async () => {
+  test("must be chosen with --order if line order and timestamps give different verdicts", async () => {
     const joined = edn(...first, ...second);
     expect(await check(joined)).toBe(
       "5: line 5 has an earlier timestamp than line 4 (and 1 more like it): in line order the history is a " +
@@ -25,7 +25,7 @@ describe("what came first", () => {
     });
   });
 
-  test("is decided in the same way where values expire", async () => {
+  test("must also be chosen with --order in a history with TTLs", async () => {
     const withTtl = (...lines: readonly string[]) =>
       edn(...lines).replace(":f :write", ":ttl-ms 5000, :f :write");
     const joined = withTtl(...first, ...second);
@@ -49,14 +49,14 @@ describe("what came first", () => {
     expect(await check(missed(5_000_001_000), options)).toMatchObject({ verdict: "linearizable" });
   });
 
-  test("matters as well where the lines alone would let a violation pass", async () => {
+  test("must also be chosen if only timestamp order shows the violation", async () => {
     const joined = edn(...stale, ...first).replace(":value 1, :time 8000", ":value nil, :time 8000");
     expect(await check(joined, { dialect: { nilRead: "absent" } })).toMatch(
       /^3: line 3 has an earlier timestamp .* in line order the history is linearizable, in timestamp order a violation/,
     );
   });
 
-  test("is remarked where some lines are a little late and the verdict is the same", async () => {
+  test("gets only a note if lines and timestamps disagree but the verdict is the same", async () => {
     const late = edn(
       "0 invoke write 1 @1000",
       "1 invoke read @1002",
@@ -74,7 +74,7 @@ describe("what came first", () => {
     expect(await check(late, { order: "lines" })).toMatchObject({ notes: [NOTHING_READ] });
   });
 
-  test("can be the times alone, whatever the order of the lines", async () => {
+  test("follows the timestamps with --order times, even if the lines are reversed", async () => {
     const newestFirst = edn(...[...first, ...stale].toReversed());
     expect(await check(newestFirst)).toMatch(
       /^1: process 1 returns from read, .* --order times sorts them by timestamp/,
@@ -82,7 +82,7 @@ describe("what came first", () => {
     expect(await check(newestFirst, { order: "times" })).toMatchObject({ verdict: "violation" });
   });
 
-  test("cannot be shown where some lines have no time", async () => {
+  test("cannot be taken from timestamps if some lines have none", async () => {
     const some = edn(...first, ...second, "2 invoke read");
     expect(await check(some)).toMatch(/^5: .* and some lines have no time; --order lines/);
     expect(await check(some, { order: "times" })).toBe(
@@ -94,14 +94,14 @@ describe("what came first", () => {
     ["nanoseconds", "1000", "900"],
     ["nanoseconds since 1970", "1740823201001000100", "1740823201001000000"],
     ["dates", '#inst "2025-03-01T00:00:00.100-00:00"', '"2025-03-01T01:00:00+02:00"'],
-  ])("is read from times in %s", async (_, later, earlier) => {
+  ])("is checked against timestamps in %s", async (_, later, earlier) => {
     const text = `{:process 0 :type :invoke :f :read :time ${later}} {:process 1 :type :invoke :f :read :time ${earlier}}`;
     expect(await check(text)).toMatchObject({
       notes: [expect.stringMatching(/^line 1 has an earlier timestamp/), NOTHING_READ],
     });
   });
 
-  test("is seen as well in logs of Jepsen that were put into one file", async () => {
+  test("is checked against the log timestamps in concatenated Jepsen logs", async () => {
     const log = (time: string, event: string): string =>
       `${time}{GMT}\tINFO\t[jepsen worker 0] jepsen.util: ${event}\n`;
     const writes = [
@@ -117,7 +117,7 @@ describe("what came first", () => {
     expect(await check(joined)).toMatch(/^5: .* a violation, in timestamp order linearizable/);
   });
 
-  test("is refused where an index goes back and there are no times", async () => {
+  test("must be chosen with --order if :index goes backwards and there are no timestamps", async () => {
     const event = (index: number, rest: string): string => `{:index ${index}, :process 0, ${rest}}\n`;
     const one = event(0, ":type :invoke, :f :write, :value 1") + event(1, ":type :ok, :f :write, :value 1");
     expect(await check(one)).toMatchObject({ verdict: "linearizable" });
@@ -126,7 +126,7 @@ describe("what came first", () => {
   });
 });
 
-describe("keys that are part of the values", () => {
+describe("keys given as [key value] pairs", () => {
   const call = (process: number, f: string, value: string, answer = value): string[] => [
     `${process} invoke ${f} ${value}`,
     `${process} ok ${f} ${answer}`,
@@ -151,11 +151,11 @@ describe("keys that are part of the values", () => {
       "a register with cas",
       [...call(0, "write", "[1 5]"), ...call(1, "read", "[2 nil]"), ...call(0, "cas", "[1 [5 6]]")],
     ],
-  ])("are found in %s", async (_, lines) => {
+  ])("are detected in %s", async (_, lines) => {
     expect(await check(edn(...lines))).toMatchObject({ verdict: "linearizable", keys: "pairs", keyCount: 2 });
   });
 
-  test("are not made up where values are pairs", async () => {
+  test("are not assumed for a register whose values are pairs", async () => {
     const plain = edn(
       ...call(0, "write", "[1 5]"),
       ...call(1, "read", "nil", "[1 5]"),
@@ -168,7 +168,7 @@ describe("keys that are part of the values", () => {
     });
   });
 
-  test("are not made up where members of a set are pairs", async () => {
+  test("are not assumed for a set whose members are pairs", async () => {
     const members = edn(
       ...call(0, "add", "[1 2]"),
       ...call(0, "add", "[1 3]"),
@@ -179,7 +179,7 @@ describe("keys that are part of the values", () => {
     expect(await check(first)).toMatchObject({ verdict: "linearizable", keys: "none" });
   });
 
-  test("are asked for where nothing tells them from values and it matters", async () => {
+  test("must be chosen with --keys if they are ambiguous and change the verdict", async () => {
     const locks = edn(...call(0, "acquire", '[1 "a"]'), ...call(1, "acquire", '[2 "b"]'));
     expect(await check(locks)).toBe(
       "1: each value is a pair, perhaps of a key and a value: without keys the history is a violation, with keys " +
@@ -194,7 +194,7 @@ describe("keys that are part of the values", () => {
     });
   });
 
-  test("may be in answers alone", async () => {
+  test("are suggested in a note if a dequeue has its key only in the result", async () => {
     const text = edn(
       ...call(0, "enqueue", "[1 7]"),
       ...call(0, "enqueue", "[2 8]"),
@@ -206,14 +206,14 @@ describe("keys that are part of the values", () => {
     expect(await check(text, { keys: "pairs" })).toMatchObject({ verdict: "linearizable", keyCount: 2 });
   });
 
-  test("must be everywhere if the user says so", async () => {
+  test("are required in every operation with --keys pairs", async () => {
     expect(await check(edn(...call(0, "write", "5")), { keys: "pairs" })).toBe(
       "1: the write is not called with a pair of key and value, but with 5",
     );
   });
 });
 
-test("who took part is counted: clients by number or name, and apart from them the nemesis", async () => {
+test("the report counts numbered and named clients, and nemesis events separately", async () => {
   const text = edn(
     ":nemesis info start",
     "0 invoke write 1",
@@ -237,14 +237,14 @@ test("who took part is counted: clients by number or name, and apart from them t
   );
 });
 
-test("whoever only remarks things is no client, but a client whose call is lost is noticed", async () => {
+test("a process with only :info events is not a client, but a client's return without a call is an error", async () => {
   const remarks = edn("0 invoke write 1", "killer info kill", "killer info heal");
   expect(await check(remarks)).toMatchObject({ clientCount: 1, nemesisEventCount: 2 });
   const lost = edn("a info write 1", "a invoke read", "a ok read 1");
   expect(await check(lost)).toBe("1: process a returns from write, which it has not called");
 });
 
-test("a failed cas that gives another reason found nothing out", async () => {
+test("a failed cas with an error such as connection-refused does not count as a mismatch", async () => {
   const log = (end: string): string =>
     [
       "0\t:invoke\t:write\t1",
@@ -257,7 +257,7 @@ test("a failed cas that gives another reason found nothing out", async () => {
   expect(await check(log("\t:connection-refused"))).toMatchObject({ verdict: "linearizable" });
 });
 
-test("a format that does not fit is refused with the one that does", async () => {
+test("a wrong --format is rejected with a suggestion of the right one", async () => {
   const log = "0\t:invoke\t:write\t1\n0\t:ok\t:write\t1\n";
   expect(await check(log, { format: formatByName("json") })).toMatch(/; it looks like --format jepsen$/);
 });

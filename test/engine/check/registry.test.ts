@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { invariantByName, invariants } from "../../../sim/cache/invariants/index.ts";
 import { history, record } from "./history-builder.ts";
 
-test("every invariant has its own name and says in one line what it demands", () => {
+test("the registry lists the expected invariants, each with a one-line summary", () => {
   expect(invariants.map(({ name }) => name)).toEqual([
     "linearizable",
     "regular",
@@ -45,12 +45,12 @@ test("every invariant has its own name and says in one line what it demands", ()
   for (const { summary } of invariants) expect(summary).toMatch(/^[A-Z].{20,120}\.$/);
 });
 
-test("an invariant is found by its name, which its violations carry", () => {
+test("invariantByName finds every invariant, and returns undefined for an unknown name", () => {
   for (const invariant of invariants) expect(invariantByName(invariant.name)).toBe(invariant);
   expect(invariantByName("unknown")).toBeUndefined();
 });
 
-test("a quiet run of a right system breaks none", () => {
+test("a short correct history violates no invariant", () => {
   const run = record(history("c1 set a 0..1", "c2 get a 2..3", "c1 delete 4..5", "c2 get - 6..7"));
   expect(invariants.flatMap((invariant) => invariant.check(run))).toEqual([]);
 });

@@ -4,7 +4,7 @@ import { certificateOf, violationsOf } from "./history-builder.ts";
 
 const check = (...lines: readonly string[]) => violationsOf(regular, ...lines);
 
-describe("regular is silent when", () => {
+describe("the regular-register checker reports no violation when", () => {
   test.each([
     ["a get finds the last value", ["c1 set a 0..1", "c1 set b 2..3", "c2 get b 4..5"]],
     ["a get overlaps the write that replaces its value", ["c1 set a 0..1", "c1 set b 2..9", "c2 get a 4..5"]],
@@ -26,7 +26,7 @@ describe("regular is silent when", () => {
   });
 });
 
-describe("regular finds", () => {
+describe("the regular-register checker reports", () => {
   test.each([
     ["a stale value", ["c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5"], ["c1#1", "c1#2", "c2#1"]],
     [
@@ -47,7 +47,7 @@ describe("regular finds", () => {
     expect(certificateOf(check(...lines))).toEqual(certificate);
   });
 
-  test("and says why in words", () => {
+  test("a stale read's violation names the write that replaced the value", () => {
     const [stale] = check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 4..5");
     expect(stale?.summary).toContain(
       'found "a" in "k", although set c1#2 wrote "b", acknowledged at 3.000 ms',

@@ -16,25 +16,25 @@ const call = (f: string, input: string, output = input, type = "ok"): string[] =
   `:type :${type}, :f :${f}, :value ${output}`,
 ];
 
-test("a register that began with something else is right with that, and says so", async () => {
+test("suggests an initial value that would make a register's history linearizable", async () => {
   const lines = [...call("cas", "[0 1]"), ...call("read", "nil", "1")];
   expect(await remedies(lines)).toEqual({ verdict: "violation", remedies: [{ initial: 0 }] });
   expect(await remedies(lines, { initial: 0 })).toEqual({ verdict: "linearizable", remedies: [] });
 });
 
-test("no first value helps what was found only after something else was there", async () => {
+test("suggests no initial value for an unwritten value that is read after a write", async () => {
   const lines = [...call("write", "3"), ...call("read", "nil", "4")];
   expect(await remedies(lines)).toEqual({ verdict: "violation", remedies: [] });
 });
 
-test("a counter and a set may have begun with something as well", async () => {
+test("suggests an initial value for a counter and for a set", async () => {
   const counter = [...call("read", "nil", "7"), ...call("add", "1"), ...call("read", "nil", "8")];
   expect(await remedies(counter)).toEqual({ verdict: "violation", remedies: [{ initial: 7 }] });
   const set = [...call("read", "nil", "[7]"), ...call("add", "1"), ...call("read", "nil", "[1 7]")];
   expect(await remedies(set)).toEqual({ verdict: "violation", remedies: [{ initial: [7] }] });
 });
 
-test("a queue may give its entries back in any order, if it is told to", async () => {
+test("suggests the unordered-queue model if only the dequeue order is wrong", async () => {
   const lines = [...call("enqueue", "1"), ...call("enqueue", "2"), ...call("dequeue", "nil", "2")];
   expect(await remedies(lines)).toEqual({ verdict: "violation", remedies: [{ model: "unordered-queue" }] });
   const model = modelByName("unordered-queue");
@@ -43,7 +43,7 @@ test("a queue may give its entries back in any order, if it is told to", async (
   expect(await remedies(invented)).toEqual({ verdict: "violation", remedies: [] });
 });
 
-test("what other tools take for no news may be what is wrong", async () => {
+test("suggests ignoring nil reads or failed cas operations if that removes the violation", async () => {
   const nil = { dialect: { nilRead: "absent" } } as const;
   const missed = [...call("write", "3"), ...call("read", "nil")];
   expect(await remedies(missed, nil)).toEqual({ verdict: "violation", remedies: [{ nilRead: "unknown" }] });

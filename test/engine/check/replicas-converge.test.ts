@@ -24,12 +24,12 @@ function check(owners: readonly string[] | null, ...machines: readonly MachineEn
 
 const OWNERS = ["n1", "n2", "n3"];
 
-test("owners with equal records have converged", () => {
+test("accepts replicas with equal records", () => {
   expect(check(OWNERS, machine("n1", "k=a"), machine("n2", "k=a"), machine("n3", "k=a"))).toEqual([]);
   expect(check(OWNERS, machine("n1"), machine("n2"), machine("n3"))).toEqual([]);
 });
 
-test("owners with different records have not", () => {
+test("reports replicas with different values, and the writes of those values", () => {
   const [violation, ...others] = check(
     OWNERS,
     machine("n1", "k=a"),
@@ -46,7 +46,7 @@ test("owners with different records have not", () => {
   expect(violation?.notes).toContain('"b" was written by set c2#1 on n1 (2.000 to 3.000 ms): indeterminate.');
 });
 
-test("the last reads of a run may bring owners to an agreement that they had not reached by themselves", () => {
+test("reports replicas that agree only after the final reads have repaired them", () => {
   const agreed = [machine("n1", "k=a"), machine("n2", "k=a"), machine("n3", "k=a")];
   const summaryOf = (written: string, ...settled: readonly MachineEnd[]) => {
     const operations = history(`c1 set a 0..1 key=${written}`, "c2 get a 11..12");
@@ -64,7 +64,7 @@ test("the last reads of a run may bring owners to an agreement that they had not
   expect(summaryOf("k", machine("n1", "k=a"), isDown as never, machine("n3", "k=a"))).toBeUndefined();
 });
 
-test("a key that is written to until the run ends is not judged", () => {
+test("ignores a key that is still written after the settling time", () => {
   const differ = [machine("n1", "k=a"), machine("n2", "k=b"), machine("n3", "k=a")];
   const outcomeOf = (...lines: readonly string[]) => {
     const run = record(history(...lines), { machines: differ, owners: () => OWNERS });
@@ -78,7 +78,7 @@ test("a key that is written to until the run ends is not judged", () => {
   expect(outcomeOf("c1 set a 0..1", "c2 set b 8..9", "c3 get a 11..12")).toHaveLength(1);
 });
 
-test("an owner without a record differs from one with a record or a tombstone", () => {
+test("reports a replica without a record while others hold a value or a tombstone", () => {
   expect(check(OWNERS, machine("n1", "k=a"), machine("n2"), machine("n3", "k=a"))[0]?.summary).toBe(
     'The copies of "k" differ when the run ends: n1 and n3 hold "a"; n2 holds nothing',
   );
@@ -87,12 +87,12 @@ test("an owner without a record differs from one with a record or a tombstone", 
   );
 });
 
-test("machines that are down or own nothing do not count", () => {
+test("ignores machines that are down or are not replicas of the key", () => {
   expect(check(OWNERS, machine("n1", "k=a"), down(machine("n2", "k=b")), machine("n3", "k=a"))).toEqual([]);
   expect(check(["n1", "n3"], machine("n1", "k=a"), machine("n2", "k=b"), machine("n3", "k=a"))).toEqual([]);
 });
 
-test("a value that may have expired counts as no record", () => {
+test("treats a value that may have expired as absent", () => {
   expect(check(OWNERS, machine("n1", "k=old"), machine("n2"), machine("n3", "k=old"))).toEqual([]);
   expect(check(null, machine("n1", "k=old"), machine("n2", "k=a"))).toEqual([]);
   expect(check(OWNERS, machine("n1", "k=old"), machine("n2", "k=a"), machine("n3"))[0]?.summary).toBe(
@@ -100,12 +100,12 @@ test("a value that may have expired counts as no record", () => {
   );
 });
 
-test("without owners only the machines that hold a copy count", () => {
+test("compares only the machines that hold a copy if the policy has no fixed replicas", () => {
   expect(check(null, machine("n1", "k=a"), machine("n2"), machine("n3", "k=a"))).toEqual([]);
   expect(check(null, machine("n1", "k=a"), machine("n2"), machine("n3", "k=b"))).toHaveLength(1);
 });
 
-test("one violation a key, in the order of the keys", () => {
+test("reports one violation per key, sorted by key", () => {
   const violations = check(
     OWNERS,
     machine("n1", "z=a", "b=a", "m=c"),
@@ -115,7 +115,7 @@ test("one violation a key, in the order of the keys", () => {
   expect(violations.map(({ key }) => key)).toEqual(["b", "z"]);
 });
 
-test("a tombstone at the end of its grace may be gone on another machine", () => {
+test("allows a tombstone at the end of its grace period to be missing elsewhere", () => {
   const holding = machine("n1", "k=");
   const isEnding = true as const;
   const ending = { ...holding, replicas: holding.replicas.map((entry) => ({ ...entry, isEnding })) };
@@ -123,7 +123,7 @@ test("a tombstone at the end of its grace may be gone on another machine", () =>
   expect(check(OWNERS, holding, machine("n2"), machine("n3"))).toHaveLength(1);
 });
 
-test("a value that no operation names may be gone elsewhere only within the allowance of its end", () => {
+test("allows an unknown value to be missing elsewhere only if it expires within the tolerance", () => {
   const holding = machine("n1", "k=a");
   const violationsWith = (remainingMs: number) => {
     const ending = { ...holding, replicas: holding.replicas.map((entry) => ({ ...entry, remainingMs })) };
@@ -134,7 +134,7 @@ test("a value that no operation names may be gone elsewhere only within the allo
   expect(violationsWith(2.001)).toHaveLength(1);
 });
 
-test("a tombstone may be what is left of a value that has expired, unless something was written later", () => {
+test("allows a tombstone left by an expired value, unless the key was deleted later", () => {
   const stub = [machine("n1"), machine("n2"), machine("n3", "k=")];
   const outcomeOf = (...lines: readonly string[]) =>
     replicasConverge.check(record(history(...lines), { machines: stub, owners: () => OWNERS }));

@@ -18,13 +18,13 @@ function check(lines: readonly string[], machines: readonly MachineEnd[], parts:
 }
 
 describe("replication-factor", () => {
-  test("finds an owner without a copy", () => {
+  test("reports a replica without a copy", () => {
     expect(check(["c1 set a 0..1"], all)).toBe(0);
     expect(check(["c1 set a 0..1"], twoOnly)).toBe(1);
     expect(check(["c1 set a 0..1"], [machine("n1", "a"), machine("n2", "a"), machine("n3", null)])).toBe(1);
   });
 
-  test("finds a key that is nowhere", () => {
+  test("reports a written key that is on no machine", () => {
     const machines = OWNERS.map((name) => machine(name, undefined));
     const [violation] = replicationFactor.check(
       record(history("c1 set a 0..1"), { machines, owners: () => OWNERS }),
@@ -35,14 +35,14 @@ describe("replication-factor", () => {
     });
   });
 
-  test("without fixed owners any machines will do", () => {
+  test("counts copies on any machine if the policy has no fixed replicas", () => {
     const elsewhere = [machine("n1", "a"), machine("n2", undefined), machine("n3", "b"), machine("n4", "a")];
     expect(check(["c1 set a 0..1"], elsewhere, { owners: () => null })).toBe(0);
     expect(check(["c1 set a 0..1"], twoOnly, { owners: () => null })).toBe(1);
     expect(check(["c1 set a 0..1"], twoOnly.slice(0, 2), { owners: () => null })).toBe(0);
   });
 
-  test("asks nothing of machines that are down", () => {
+  test("requires no copy on machines that are down", () => {
     expect(
       check(["c1 set a 0..1"], [machine("n1", "a"), machine("n2", "a"), machine("n3", undefined, false)]),
     ).toBe(0);
@@ -56,7 +56,7 @@ describe("replication-factor", () => {
     [["c1 set a 0..1 ttl=500"]],
     [["c1 set b 0..2 ttl=500", "c2 set a 1..3"]],
     [["c1 get - 0..1"]],
-  ])("asks nothing of a key that may have no value: %s", (lines) => {
+  ])("requires no copies of a key that may have no value: %s", (lines) => {
     expect(check(lines, twoOnly, { endMs: 1000 })).toBe(0);
   });
 
@@ -65,7 +65,7 @@ describe("replication-factor", () => {
     [["c1 set a 0..1", "c2 delete 2..3!"]],
     [["c1 set a 0..1 ttl=5000"]],
     [["c1 set b 0..1 ttl=500", "c2 set a 2..3"]],
-  ])("asks for copies of what must be there: %s", (lines) => {
+  ])("requires all copies of a key that must have a value: %s", (lines) => {
     expect(check(lines, twoOnly, { endMs: 1000 })).toBe(1);
   });
 });

@@ -174,12 +174,12 @@ describe.each(cases)("$invariant.name", ({ invariant, broken, kept }) => {
     expect(check(violations[0]?.operations ?? [])).toHaveLength(1);
   });
 
-  test.each(kept)("is silent about %s, %s, %s ...", (...lines) => {
+  test.each(kept)("reports no violation for %s, %s, %s ...", (...lines) => {
     expect(check(history(...lines))).toEqual([]);
   });
 });
 
-test("whatever is linearizable or regular keeps all that it is said to imply", () => {
+test("a linearizable or regular history satisfies every invariant listed in `implies`", () => {
   const options = { hasTtl: true, operationsMax: 8 };
   const checked = [linearizable, regular, ...cases.map(({ invariant }) => invariant)];
   expect([...(linearizable.implies ?? []), linearizable.name].sort()).toEqual(

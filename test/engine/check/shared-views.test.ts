@@ -3,7 +3,7 @@ import { byKey } from "../../../sim/engine/check/by-key.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import { withSharedViews } from "../../../sim/engine/contract/shared-views.ts";
 
-test("invariants share the groups of a history only while it is judged", () => {
+test("byKey results are cached only inside withSharedViews", () => {
   const history = [{ kind: "get", key: "a" }] as Operation[];
   withSharedViews(history, () => expect(byKey(history)).toBe(byKey(history)));
   history.push({ kind: "get", key: "b" } as Operation);

@@ -22,7 +22,7 @@ const OVERLAPPING: Readonly<Record<string, readonly [number, number]>> = {
   "c2#1": [10, 30],
 };
 
-test("two loads of one key at a time on one machine", () => {
+test("reports two overlapping loads of one key on one machine", () => {
   const violations = violationsWith(OVERLAPPING, ...BOTH);
   expect(certificateOf(violations)).toEqual(["c1#1", "c2#1"]);
   expect(violations[0]?.summary).toBe(
@@ -30,13 +30,13 @@ test("two loads of one key at a time on one machine", () => {
   );
 });
 
-test("one after the other, on two machines, or of two keys, they are right", () => {
+test("accepts loads that are sequential, on different machines or for different keys", () => {
   expect(violationsWith({ "c1#1": [2, 10], "c2#1": [10, 30] }, ...BOTH)).toEqual([]);
   expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30", "c2 getOrLoad b 5..40 on=n2")).toEqual([]);
   expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30", "c2 getOrLoad b 5..40 key=k2")).toEqual([]);
 });
 
-test("whoever may have met a newer version need not share", () => {
+test("allows a second load if a concurrent operation may have changed the key", () => {
   for (const change of [
     "c3 set x 3..4",
     "c3 delete 9..50",
@@ -55,7 +55,7 @@ test("whoever may have met a newer version need not share", () => {
   }
 });
 
-test("a call writes to keys of its own, so it excuses nothing", () => {
+test("a concurrent call operation does not excuse a second load", () => {
   const operations = history(...BOTH, "c3 set x 0..1?").map((operation) =>
     operation.client === "c3" ? { ...operation, kind: "call" as const, f: "increment" } : operation,
   );
@@ -65,12 +65,12 @@ test("a call writes to keys of its own, so it excuses nothing", () => {
   expect(singleFlight.check(record(operations, { loads }))).toHaveLength(1);
 });
 
-test("who comes when the time of what is being loaded is over need not share", () => {
+test("allows a second load once the TTL of the value being loaded has passed", () => {
   expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30 ttl=8", "c2 getOrLoad b 5..40")).toEqual([]);
   expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30 ttl=9", "c2 getOrLoad b 5..40")).toHaveLength(1);
 });
 
-test("a load for a caller who may not have read the key says nothing", () => {
+test("ignores a load whose getOrLoad was indeterminate or did not store its value", () => {
   for (const other of ["c2 getOrLoad b 5..40 loaded=unstored", "c2 getOrLoad b 5..40?"]) {
     expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30", other)).toEqual([]);
   }

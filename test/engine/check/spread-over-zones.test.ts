@@ -14,14 +14,14 @@ function placed(
   return spreadOverZones.check({ ...run, plan: { ...run.plan, cluster } } as RunRecord).length;
 }
 
-test("owners of a key are in as many zones as possible", () => {
+test("reports a key whose replicas are in fewer zones than possible", () => {
   expect(placed({ a: ["n1"], b: ["n2"], c: ["n3", "n4"] }, OWNERS)).toBe(0);
   expect(placed({ a: ["n1", "n2"], b: ["n3", "n4"] }, OWNERS)).toBe(0);
   expect(placed({ a: ["n1", "n2"], b: ["n3"], c: ["n4"] }, OWNERS)).toBe(1);
   expect(placed({ a: ["n1", "n2", "n3"], b: ["n4"] }, OWNERS)).toBe(1);
 });
 
-test("a zone without members counts for nothing, and a policy without fixed owners is free", () => {
+test("ignores zones without members, and policies without fixed replicas", () => {
   expect(placed({ a: ["n1", "n2", "n3", "n4"], b: ["n5"] }, OWNERS)).toBe(0);
   expect(placed({ a: ["n1", "n2"], b: ["n3"], c: ["n4"] }, null)).toBe(0);
 });

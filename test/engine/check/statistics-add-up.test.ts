@@ -22,15 +22,15 @@ function summaries(accounts: readonly IncarnationAccount[], ...lines: readonly s
   return statisticsAddUp.check(record(history(...lines), { accounts })).map(({ summary }) => summary);
 }
 
-describe("a tally and the journal", () => {
+describe("a node's counter, compared with its journal,", () => {
   const hits = (count: number): Tally => ({ name: "hits", count, entries: ["hit", "stale-hit"] });
 
-  test("agree when the entries that it names add up to it", () => {
+  test("is accepted if it equals the number of matching entries", () => {
     expect(summaries([life([hits(3)], { hit: 1, "stale-hit": 2, miss: 9 })])).toEqual([]);
     expect(summaries([life([hits(0)])])).toEqual([]);
   });
 
-  test("differ when it is more, or less, each life for itself", () => {
+  test("is reported if it is higher or lower, separately for each incarnation", () => {
     expect(summaries([life([hits(2)], { hit: 3 }), life([hits(3)], { hit: 2 }, "n1@2")])).toEqual([
       "n1, in life 1, counted 2 hits, but its journal tells of 3",
       "n1, in life 2, counted 3 hits, but its journal tells of 2",
@@ -38,7 +38,7 @@ describe("a tally and the journal", () => {
   });
 });
 
-describe("a tally and the clients", () => {
+describe("a node's counter, compared with its clients' results,", () => {
   const hits = (count: number): Tally => ({
     name: "hits",
     count,
@@ -46,18 +46,18 @@ describe("a tally and the clients", () => {
   });
   const operations = ["c1 set a 0..1", "c1 get a 2..3", "c1 get - 4..5", "c2 get a 2..3 on=n2"];
 
-  test("agree when it is what they were answered", () => {
+  test("is accepted if it equals the number of matching results", () => {
     expect(summaries([life([hits(1)])], ...operations)).toEqual([]);
   });
 
-  test("agree when the lives of a machine together counted it", () => {
+  test("is summed over the machine's incarnations", () => {
     expect(summaries([life([hits(1)]), life([hits(0)], {}, "n1@2")], ...operations)).toEqual([]);
     expect(summaries([life([hits(1)]), life([hits(1)], {}, "n1@2")], ...operations)).toEqual([
       "n1 counted 2 hits, but gave its clients 1",
     ]);
   });
 
-  test("differ when it is more, or less", () => {
+  test("is reported if it is higher or lower", () => {
     expect(summaries([life([hits(0)])], ...operations)).toEqual([
       "n1 counted 0 hits, but gave its clients 1",
     ]);
@@ -70,13 +70,13 @@ describe("a tally and the clients", () => {
     { name: "its client gave up", line: "c3 get - 10..560? error=deadline" },
     { name: "its machine crashed", line: "c3 get - 10..20? error=crashed" },
     { name: "the run ended", line: "c3 get - 10.." },
-  ])("an operation of which nobody heard because $name may be counted or not", ({ line }) => {
+  ])("may or may not include an operation that got no response because $name", ({ line }) => {
     expect(summaries([life([hits(1)])], ...operations, line)).toEqual([]);
     expect(summaries([life([hits(2)])], ...operations, line)).toEqual([]);
     expect(summaries([life([hits(3)])], ...operations, line)).toHaveLength(1);
   });
 
-  test("an answer that came in time counts, even if it was that the time was up", () => {
+  test("must include a deadline error that was returned in time", () => {
     const errors: Tally = {
       name: "errors",
       count: 0,
@@ -87,14 +87,14 @@ describe("a tally and the clients", () => {
     ]);
   });
 
-  test("differ not over operations of another kind, or that no machine took", () => {
+  test("ignores operations of other kinds and operations that reached no machine", () => {
     expect(summaries([life([hits(1)])], ...operations, "c3 get a 6..6! on=none", "c3 set b 7..8")).toEqual(
       [],
     );
   });
 });
 
-test("a cache that forgets to count its hits is found out, by its journal and by its clients", async () => {
+test("a cache that does not count its hits is reported against both its journal and its clients", async () => {
   const plan = cachePlan({
     operations: [
       { id: "a", client: "c1", atMs: 10, f: "set", key: "k", input: { value: "v" } },
@@ -125,7 +125,7 @@ test("a cache that forgets to count its hits is found out, by its journal and by
   ]);
 });
 
-test("a server counts each GET, also of those that share a read", () => {
+test("a server must count every GET, including those that share one read", () => {
   const counting = (hits: number, misses: number) =>
     summaries([life(talliesOfServer({ hits, misses }))], "c1 get a 0..5", "c2 get a 1..5", "c3 get - 6..7");
   expect(counting(2, 1)).toEqual([]);

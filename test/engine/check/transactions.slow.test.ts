@@ -90,7 +90,7 @@ describe.each([
   ["lists", true],
   ["registers", false],
 ])("%s of transactions", (_, isList) => {
-  test("are judged as their definitions have it", async () => {
+  test("get the isolation verdicts that a brute-force reading of the definitions gives", async () => {
     const counts = { valid: 0, invalid: 0 };
     await fc.assert(
       fc.asyncProperty(fc.array(fc.nat(1000), { minLength: 20, maxLength: 60 }), async (numbers) => {
@@ -117,7 +117,7 @@ describe.each([
   });
 });
 
-test("registers of many transactions are judged by an order that is found, or not at all", async () => {
+test("the search for an order of register transactions gives the brute-force verdict or unknown", async () => {
   const counts = { valid: 0, invalid: 0, unknown: 0 };
   await fc.assert(
     fc.asyncProperty(fc.array(fc.nat(1000), { minLength: 20, maxLength: 60 }), async (numbers) => {

@@ -20,11 +20,11 @@ test.each([
   ["a getOrLoad", ["c1 set a 0..1", "c2 getOrLoad b 2..3", "c2 get b 5001..5002"]],
   ["a touch", ["c1 set a 0..1", "c2 touch 2..3 found=-", "c2 get - 5001..5002"]],
   ["a compareAndSet", ["c1 set a 0..1", "c2 compareAndSet b 2..3 expects=a found=-", "c2 get - 5001..5002"]],
-])("where values are evicted, %s may find nothing", (_, lines) => {
+])("with eviction enabled, %s may miss after a write", (_, lines) => {
   expect(broken(EVICTING, ...lines)).toEqual([]);
 });
 
-test("where only some owners are full, a write may be unclear under quorum, and nothing else", () => {
+test("a final write may be indeterminate only under quorum when some replicas are full", () => {
   const operationsEnd = invariants.find(({ name }) => name === "operations-end");
   const mayBeUnclear = (plan: ReturnType<typeof cachePlan>, operation: string): boolean => {
     const lines = history(`c1 ${operation} 5001..5002? error=indeterminate due=6001`);
@@ -40,16 +40,16 @@ test("where only some owners are full, a write may be unclear under quorum, and 
   expect(mayBeUnclear(cachePlan({ policy: "quorum" }), "set a")).toBe(false);
 });
 
-test("elsewhere it may not", () => {
+test("without eviction, a miss after a write is a violation", () => {
   expect(broken(cachePlan(), "c1 set a 0..1", "c2 get - 5001..5002")).toEqual(JUDGED);
 });
 
-test("nowhere may anybody find something older than what was acknowledged", () => {
+test("with eviction enabled, a stale read is still a violation", () => {
   const lines = ["c1 set a 0..1", "c1 set b 2..3", "c2 get - 4..5", "c2 get a 5001..5002"];
   expect(broken(EVICTING, ...lines)).toEqual(JUDGED);
 });
 
-test("a final read may fail only if it would have to complete a write on a replica without room", () => {
+test("a final read may fail only if it needs to repair a write on a full replica", () => {
   const operationsEnd = defined(invariants.find(({ name }) => name === "operations-end"));
   function mayFail(write: string, full: string, read = "c2 get - 5001..5002! error=unavailable"): boolean {
     const machines = [

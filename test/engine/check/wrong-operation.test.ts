@@ -25,12 +25,12 @@ test.each([
     "c2#1",
   ],
   ["a read of what is written later", ["c2 get a 0..1", "c1 set a 2..3"], "c2#1"],
-])("the wrong operation is %s", (_, lines, id) => {
+])("wrongOperation picks the offending read for %s", (_, lines, id) => {
   const violation = defined(violationsOf(linearizable, ...lines)[0]);
   expect(defined(wrongOperation(violation, 0)).id).toBe(id);
 });
 
-test("weaker models of a register have one too, and other invariants none", () => {
+test("wrongOperation picks a read for the regular invariant, and returns null for single-flight", () => {
   const violation = defined(violationsOf(regular, ...STALE)[0]);
   expect(defined(wrongOperation(violation, 0)).id).toBe("c2#1");
   expect(wrongOperation({ ...violation, invariant: "single-flight" }, 0)).toBeNull();

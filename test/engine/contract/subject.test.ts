@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { runName, subjectName, subjectTitle } from "../../../sim/engine/contract/subject.ts";
 
-test("a variant goes by its own name, anything else by its policy's", () => {
+test("subjectName returns the variant's name if there is one, else the policy or file name", () => {
   const policies = [
     "abd",
     "quorum(read=1,write=2)",
@@ -18,14 +18,14 @@ test("a variant goes by its own name, anything else by its policy's", () => {
   ]);
 });
 
-test("the heading says what all of them are", () => {
+test("subjectTitle returns policy, variant or file according to the tested subjects", () => {
   expect(subjectTitle(["abd", "naive"])).toBe("policy");
   expect(subjectTitle(["./a.ts#x", "./a.ts#y"])).toBe("variant");
   expect(subjectTitle(["./a.ts"])).toBe("file");
   expect(subjectTitle(["abd", "./a.ts#y"])).toBe("policy");
 });
 
-test("a run is named after what it tests", () => {
+test("runName includes the scenario, the policy or system file and variant, and the seed", () => {
   const run = { scenario: "calm", seed: 3 };
   expect(runName({ ...run, system: "cache", policy: "abd" })).toBe("calm, policy abd, seed 3");
   expect(runName({ ...run, system: "./a.ts", policy: "./a.ts" })).toBe("calm, ./a.ts, seed 3");

@@ -40,7 +40,7 @@ function counter(): () => number {
   return () => ++count;
 }
 
-test("a result is computed once for each key, and only its user can read it", () => {
+test("cached computes a result once per key, in files that only their owner can read", () => {
   const [folder, next] = [emptyCache(), counter()];
   expect([["a"], ["a"], ["b"], ["a"]].map((key) => cached(key, next))).toEqual([1, 1, 2, 1]);
   expect([folder, ...filesIn(folder)].map((path) => statSync(path).mode & 0o777)).toEqual([
@@ -50,7 +50,7 @@ test("a result is computed once for each key, and only its user can read it", ()
   expect([cached(["a"], next), statSync(folder).mode & 0o777]).toEqual([1, 0o700]);
 });
 
-test("an entry that is cut short anywhere, has a flipped bit, or is another's counts as missing", () => {
+test("a cache entry that is truncated, corrupted or belongs to another key counts as missing", () => {
   const folder = emptyCache();
   writeEntry(["a"], "the first");
   const [path = ""] = filesIn(folder);
@@ -68,33 +68,39 @@ test("an entry that is cut short anywhere, has a flipped bit, or is another's co
   expect(readEntry(["a"])).toBe("the first");
 });
 
-test.each(["off", "a file"])("if its folder is %s, results last as long as the process", (kind) => {
-  vi.stubEnv("CACHE_SIM_CACHE", kind === "off" ? kind : join(folderOf({ file: "" }), "file"));
-  const next = counter();
-  expect([cached([kind], next), cached([kind], next)]).toEqual([1, 1]);
-  expect(statSync(TEMPORARY_FOLDER).mode & 0o777).toBe(0o700);
-});
+test.each(["off", "a file"])(
+  "if the cache folder is %s, results are cached in a private temporary folder",
+  (kind) => {
+    vi.stubEnv("CACHE_SIM_CACHE", kind === "off" ? kind : join(folderOf({ file: "" }), "file"));
+    const next = counter();
+    expect([cached([kind], next), cached([kind], next)]).toEqual([1, 1]);
+    expect(statSync(TEMPORARY_FOLDER).mode & 0o777).toBe(0o700);
+  },
+);
 
-test.runIf(process.getuid?.() === 0)("the folder of another user is neither read nor written", () => {
-  const folder = emptyCache();
-  writeEntry(["theirs"], "code");
-  chownSync(folder, 65_534, 65_534);
-  writeEntry(["ours"], "a secret");
-  expect([readEntry(["theirs"]), readEntry(["ours"]), filesIn(folder).length]).toEqual([
-    undefined,
-    "a secret",
-    1,
-  ]);
-});
+test.runIf(process.getuid?.() === 0)(
+  "a cache folder owned by another user is neither read nor written",
+  () => {
+    const folder = emptyCache();
+    writeEntry(["theirs"], "code");
+    chownSync(folder, 65_534, 65_534);
+    writeEntry(["ours"], "a secret");
+    expect([readEntry(["theirs"]), readEntry(["ours"]), filesIn(folder).length]).toEqual([
+      undefined,
+      "a secret",
+      1,
+    ]);
+  },
+);
 
-test("a library that is damaged is written again, at the same path", () => {
+test("fileWith rewrites a corrupted cached file at the same path", () => {
   emptyCache();
   const path = defined(fileWith(["library"], Buffer.from("code")));
   writeFileSync(path, "coda");
   expect([fileWith(["library"], Buffer.from("code")), readFileSync(path, "utf8")]).toEqual([path, "code"]);
 });
 
-test("beyond the bound, what has not been used for the longest goes first", () => {
+test("removeOldest evicts the least recently used entries above the size limit", () => {
   const folder = emptyCache();
   for (const [index, name] of ["used", "old", "new"].entries()) {
     const before = existsSync(folder) ? filesIn(folder) : [];
@@ -106,7 +112,7 @@ test("beyond the bound, what has not been used for the longest goes first", () =
   expect(["used", "old", "new"].filter((name) => readEntry([name]) !== undefined)).toEqual(["used", "new"]);
 });
 
-test("clean deletes the entries, and nothing beside them", async () => {
+test("clean deletes the cache entries and no neighbouring file", async () => {
   const folder = emptyCache();
   writeEntry(["a"], Buffer.alloc(1.5e6));
   writeFileSync(join(dirname(folder), "notes.txt"), "");

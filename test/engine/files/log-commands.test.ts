@@ -16,7 +16,7 @@ function printed(env: NodeJS.ProcessEnv, ...pieces: (string | Uint8Array)[]): Bu
 const commandsIn = (log: string): string[] =>
   log.split(/[\r\n]/).filter((line) => line.trimStart().startsWith("::") || /##(vso)?\[/.test(line));
 
-test("a service's text is escaped where a runner would execute it, and only there", () => {
+test("CI log commands in a service's output are escaped only on a CI runner", () => {
   const text = "cannot index ##[error]x\n    ::error::y\nstd::vector at ::1\n";
   expect(String(printed(GITHUB, text))).toBe(
     "cannot index ##\\u005berror]x\n    :\\u003aerror::y\nstd::vector at ::1\n",
@@ -27,7 +27,7 @@ test("a service's text is escaped where a runner would execute it, and only ther
   expect(String(printed({}, text))).toBe(text);
 });
 
-test("no command gets through, however the text is cut into writes", () => {
+test("no CI log command survives escaping, however the text is split into writes", () => {
   const piece = fc.string({
     unit: fc.constantFrom(":", "#", "##", "[", "vso", " ", "\u00a0", "\n", "\r", "x"),
     maxLength: 4,
@@ -40,14 +40,14 @@ test("no command gets through, however the text is cut into writes", () => {
   );
 });
 
-test("JSON keeps its value, and binary output its bytes", () => {
+test("escaping CI log commands preserves JSON values and binary output", () => {
   const data = { summary: "##[error]\n::error::" };
   expect(JSON.parse(String(printed(GITHUB, JSON.stringify(data, null, 2))))).toEqual(data);
   const bytes = Buffer.from("\xff##[", "latin1");
   expect(printed(GITHUB, bytes)).toEqual(bytes);
 });
 
-test("our own annotations stay commands", () => {
+test("writeLogCommands writes cache-sim's own annotations unescaped", () => {
   const stream = new PassThrough();
   guardStream(stream, GITHUB);
   writeLogCommands(stream, "::error file=a.js::b\n");

@@ -54,7 +54,7 @@ function without(
   );
 }
 
-describe("every other choice stays as it was, and is about the same, when the plan is without", () => {
+describe("all other random choices stay the same after removing", () => {
   const ids = full.operations.map(({ id }) => id);
 
   testProperty([fc.subarray(ids, { minLength: 1 })], { seed: 1, numRuns: 40 })(
@@ -101,7 +101,7 @@ describe("every other choice stays as it was, and is about the same, when the pl
     { kind: "duplicate", ...window, share: 0.5 },
   ];
 
-  test.each(faults)("a fault ($kind): of what happens before and after it", async (fault) => {
+  test.each(faults)("a fault ($kind), for operations outside its time window", async (fault) => {
     const around = full.operations.filter(({ atMs }) => atMs >= 100 && atMs <= 250).map(({ id }) => id);
     const clientsOnly = (choices: ReadonlyMap<string, RecordedChoice>) =>
       new Map([...without(choices, around)].filter(([identity]) => / c\d#\d+ /.test(identity)));

@@ -16,7 +16,7 @@ function testKernel(eventsMax = 1_000_000, isAborted?: () => boolean): Kernel {
 const cause = backgroundCause("test");
 
 describe("the kernel", () => {
-  test("runs events in the order of time, tie, scheduling", async () => {
+  test("runs events by time, then tie-breaker, then scheduling order", async () => {
     const kernel = testKernel();
     const order: string[] = [];
     const at = (dueUs: number, tie: number, name: string) =>
@@ -30,7 +30,7 @@ describe("the kernel", () => {
     expect(kernel.nowUs).toBe(100);
   });
 
-  test("keeps the tripwire set when an event inspects the system", async () => {
+  test("keeps nondeterminism detection on while an event calls inspect", async () => {
     const tripwire = createTripwire(() => null);
     const release = vi.spyOn(tripwire, "release");
     const kernel = createKernel({ chooser: createSeededChooser(1), tripwire, eventsMax: 10 });
@@ -46,7 +46,7 @@ describe("the kernel", () => {
     expect(release).toHaveBeenCalledOnce();
   });
 
-  test("leaves what is due after the end, and goes on from there", async () => {
+  test("keeps events that are due after the end time, and runs them in the next run call", async () => {
     const kernel = testKernel();
     const order: number[] = [];
     for (const dueUs of [5, 15]) kernel.schedule(dueUs, 0, 1, cause, () => order.push(kernel.nowUs));
@@ -56,7 +56,7 @@ describe("the kernel", () => {
     expect(order).toEqual([5, 15]);
   });
 
-  test("waits for every promise job between two events, however long the chain", async () => {
+  test("drains all microtasks between two events", async () => {
     const kernel = testKernel();
     const order: string[] = [];
     kernel.schedule(1, 0, 1, cause, () => {
@@ -70,7 +70,7 @@ describe("the kernel", () => {
     expect(order).toEqual(["the chain of the first event", "the second event"]);
   });
 
-  test("drops cancelled events and whole lanes", async () => {
+  test("skips events that were cancelled individually or by lane", async () => {
     const kernel = testKernel();
     const order: string[] = [];
     const cancelled = kernel.schedule(1, 0, 1, cause, () => order.push("cancelled"));
@@ -83,7 +83,7 @@ describe("the kernel", () => {
     expect(order).toEqual(["lane 3"]);
   });
 
-  test("stops a run that would never end", async () => {
+  test("throws RunawayError when the event limit is exceeded", async () => {
     const kernel = testKernel(1000);
     const again = () => void kernel.schedule(kernel.nowUs, 0, 1, cause, again);
     again();
@@ -91,7 +91,7 @@ describe("the kernel", () => {
     expect(Date.now()).toBeTypeOf("number");
   });
 
-  test("yields to the event loop now and then, and can be stopped there", async () => {
+  test("can be aborted during a long run", async () => {
     const kernel = testKernel(10_000_000, () => true);
     const again = () => void kernel.schedule(kernel.nowUs + 1, 0, 1, cause, again);
     again();
@@ -102,7 +102,7 @@ describe("the kernel", () => {
     expect(kernel.eventCount).toBeGreaterThan(1000);
   });
 
-  test("an event that throws ends the run with its error, and nothing stays patched", async () => {
+  test("rejects with an event's exception and restores the patched globals", async () => {
     const kernel = testKernel();
     const { now } = Date;
     kernel.schedule(1, 0, 1, cause, () => {
@@ -114,14 +114,14 @@ describe("the kernel", () => {
   });
 });
 
-describe("causes", () => {
-  test("count their ordinals for each place by itself", () => {
+describe("causes (the identities that random choices are keyed by)", () => {
+  test("count ordinals separately for each call site", () => {
     const operation = operationCause("c1#1");
     const places = [1, 1, 2, 1, 2, 3, 1];
     expect(places.map((place) => operation.nextOrdinal(place))).toEqual([0, 1, 0, 2, 1, 0, 3]);
   });
 
-  test("an operation keeps its timers, background work opens a cause for each", () => {
+  test("an operation's timers keep its cause, and each background timer gets a new one", () => {
     const operation = operationCause("c1#1");
     expect(operation.afterTimer(1)).toBe(operation);
     const boot = backgroundCause("n1@1/boot");
@@ -131,7 +131,7 @@ describe("causes", () => {
     expect((chain.at(-1) as typeof boot).label.length).toBeLessThan(40);
   });
 
-  test("are named alike in every run, whatever else happens", () => {
+  test("get labels and hashes that depend only on their chain of timers", () => {
     const chain = () => backgroundCause("n1@1/boot").afterTimer(1).afterTimer(1).label;
     expect(chain()).toBe(chain());
     expect(backgroundCause("n1@1/boot").afterTimer(1).hash).not.toBe(

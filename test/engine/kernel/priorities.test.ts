@@ -51,7 +51,7 @@ function toleranceOf(probability: number): number {
   return 4 * Math.sqrt((probability * (1 - probability)) / SEEDS);
 }
 
-test("a defect of depth 1 is found as often as the guarantee says", () => {
+test("the PCT scheduler finds a depth-1 bug with probability 1/n", () => {
   const n = chains.length;
   const share = shareOf(1, (world) => {
     const delay = delayOf(world, a);
@@ -60,7 +60,7 @@ test("a defect of depth 1 is found as often as the guarantee says", () => {
   expect(Math.abs(share - 1 / n)).toBeLessThan(toleranceOf(1 / n));
 });
 
-test("a defect of depth 2 is found as often as the guarantee says, and never with depth 1", () => {
+test("the PCT scheduler finds a depth-2 bug at the guaranteed rate with depth 2, never with depth 1", () => {
   const [n, w, horizon] = [chains.length, 250, 1000];
   const guarantee = (1 / n) * (w / (horizon * n));
   // One link is ahead of all others, until it falls behind another one within a stretch of w.
@@ -76,7 +76,7 @@ test("a defect of depth 2 is found as often as the guarantee says, and never wit
   expect(shareOf(1, shows)).toBe(0);
 });
 
-test("a link that nobody changes keeps its priority, and one that is added changes no other's", () => {
+test("at depth 1, a link's priority is constant over time and unaffected by adding a link", () => {
   const world = worldOf(7, 1);
   const before = chains.map((chain) => delayOf(world, chain));
   world.nowUs = 999;
@@ -85,7 +85,7 @@ test("a link that nobody changes keeps its priority, and one that is added chang
   expect(chains.map((chain) => delayOf(larger, chain))).toEqual(before);
 });
 
-test("everything but delays is chosen as usual", () => {
+test("the PCT scheduler makes choices other than delays as the seeded chooser does", () => {
   const place = site("net/n1>n2/loss");
   expect(worldOf(3, 2).chooser.quantile(place, cause, 5)).toBe(
     createSeededChooser(3).quantile(place, cause, 5),

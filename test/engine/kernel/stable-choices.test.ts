@@ -42,7 +42,7 @@ function fateOf({ kind, machine, timeUs }: TraceEvent, sentUs: number | undefine
   return null;
 }
 
-describe("choices", () => {
+describe("random choices", () => {
   const full = plan();
 
   testProperty(

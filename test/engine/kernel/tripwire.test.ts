@@ -133,8 +133,8 @@ function errorOf(code: () => unknown): { readonly error: unknown; readonly leaks
 describe.each([
   { how: "as it is", ways: touches },
   { how: "imported by name", ways: imported },
-])("the tripwire catches, $how,", ({ ways }) => {
-  test.each(Object.keys(ways))("%s, and names its place", (name) => {
+])("the tripwire (nondeterminism detector) catches, $how,", ({ ways }) => {
+  test.each(Object.keys(ways))("%s, and reports the source location", (name) => {
     const { error, leaks } = errorOf(ways[name] as () => unknown);
     expect(error).toBeInstanceOf(NondeterminismError);
     const place = expect.stringMatching(/tripwire\.test\.ts:\d+:\d+$/);
@@ -142,15 +142,15 @@ describe.each([
   });
 });
 
-describe("the tripwire", () => {
-  test("catches what a module that Node itself loaded has imported by name", async () => {
+describe("the tripwire (nondeterminism detector)", () => {
+  test("catches a named import of randomBytes in a natively loaded module", async () => {
     const module = "import { randomBytes } from 'node:crypto'; export const touch = () => randomBytes(4);";
     const { touch } = (await import(`data:text/javascript,${module}`)) as { touch: () => unknown };
     expect(errorOf(touch).leaks).toMatchObject([{ what: "crypto.randomBytes" }]);
     expect(touch()).toHaveLength(4);
   });
 
-  test("names whoever made Node's own code use something", () => {
+  test("reports the user's line when Node's internals call process.nextTick for it", () => {
     const { leaks } = errorOf(() => new Readable({ read() {} }).destroy());
     expect(leaks).toEqual([
       {
@@ -162,7 +162,7 @@ describe("the tripwire", () => {
   });
 
   test.each(["12-25-2024", "25-Dec-2024", "10:00 12-25-2024"])(
-    "does not take the year of the local date %s for an offset",
+    "reports the local date %s, and does not mistake its year for a UTC offset",
     (text) => {
       expect(errorOf(() => new Date(text)).leaks).toMatchObject([{ what: "new Date" }]);
     },
@@ -181,7 +181,7 @@ describe("the tripwire", () => {
     expect(error).toBeFalsy();
   });
 
-  test("lets everything alone that is the same in every run", () => {
+  test("allows deterministic APIs", () => {
     const { error, leaks } = errorOf(() => {
       structuredClone({ a: 1 });
       DATE.getTime();
@@ -204,7 +204,7 @@ describe("the tripwire", () => {
     expect(leaks).toEqual([]);
   });
 
-  test("lets people debug: printing and looking at stacks is no leak", () => {
+  test("allows console output and stack traces", () => {
     const silent = new Writable({ write: (_chunk, _encoding, done) => done() });
     const { error, leaks } = errorOf(() => {
       new Console(silent).log("at %s", new Error("here").stack);
@@ -214,7 +214,7 @@ describe("the tripwire", () => {
     expect(leaks).toEqual([]);
   });
 
-  test("keeps the leaks that were swallowed, but not without bound", () => {
+  test("records at most 20 violations whose errors were swallowed", () => {
     const { error, leaks } = errorOf(() => {
       for (let i = 0; i < 1000; i++) {
         try {
@@ -228,7 +228,7 @@ describe("the tripwire", () => {
     expect(leaks).toHaveLength(20);
   });
 
-  test("lets everything work while it is held and not engaged", async () => {
+  test("leaves all APIs working while installed but not engaged", async () => {
     const letGo = holdGuards();
     try {
       expect(new Date(7).getTime()).toBe(7);
@@ -266,7 +266,7 @@ describe("the tripwire", () => {
     expect(isImportGuarded()).toBe(false);
   });
 
-  test("puts back what others had put there, and leaves what they put there meanwhile", () => {
+  test("restores earlier stubs of globals, and keeps stubs installed while it was active", () => {
     const { random } = Math;
     const { now } = Date;
     const stub = () => 4;
@@ -370,7 +370,7 @@ const endings: Readonly<Record<string, Ending>> = {
   "is stopped": { options: { isAborted: () => true }, error: "AbortedError" },
 };
 
-describe("nothing stays replaced after a run that", () => {
+describe("all patched globals are restored after a run that", () => {
   // Long enough to yield to the event loop, where a run can be stopped.
   const plan = toyPlan({ phases: { healMs: 600, settleMs: 800, endMs: 300_000 } });
   const base: RunOptions = { system: toySystem, invariants: [] };

@@ -26,7 +26,7 @@ function faultsOf(spec: object, drawn = system): Fault[] {
   }).flat();
 }
 
-describe("a seed draws", () => {
+describe("for a fault triggered by a step (`when`), a seed draws", () => {
   test("the machine that the fault affects, one kind of step, its number and how long the fault lasts", () => {
     const faults = faultsOf({ when: { sends: "any", reaches: "any", number: "2..4", within: "1s..2s" } });
     const drawn = new Set(faults.map(({ when }) => String(when?.sends ?? when?.reaches)));
@@ -45,12 +45,12 @@ describe("a seed draws", () => {
     expect(new Set(faults.map(({ when }) => when?.machine))).toEqual(new Set(["n1", "n2"]));
   });
 
-  test("one step of which several kinds of messages count", () => {
+  test("a single trigger that matches several message kinds", () => {
     const [fault] = faultsOf({ when: { sends: ["vote", "store", "policy-reply"] } });
     expect(fault?.when?.sends).toEqual(["store", "vote"]);
   });
 
-  test("a time, for a system without names for its messages", () => {
+  test("a fixed time instead, if the system has no named messages", () => {
     const faults = faultsOf({ when: { sends: "store" } }, { ...system, messages: [], states: [] });
     for (const { when, startMs, endMs } of faults) {
       expect(when).toBeUndefined();
@@ -88,7 +88,7 @@ test.each([
     "partition, period: 1s, when: { sends: store }",
     "when: a partition that comes and goes cannot wait for a step: take the period out, or `when`",
   ],
-])("a scenario with %s is refused", (fault, problem) => {
+])("a scenario with the fault %s is rejected", (fault, problem) => {
   const loaded = loadScenario(`${HEAD}  - { kind: ${fault} }\n`, "s.yaml", known);
   const problems = loaded.ok ? [] : loaded.problems.map(renderProblem);
   expect(problems).toHaveLength(1);
@@ -108,7 +108,7 @@ test.each([
   ],
   [{ sends: ["store"], machine: "n9" }, "when.machine: expected one of the machines n1, n2 or n3, got"],
   [{ sends: ["store"], lastsMs: 1.23456 }, "when.lastsMs: expected whole microseconds"],
-])("a plan with %j is refused", (step, problem) => {
+])("a plan with the fault trigger %j is rejected", (step, problem) => {
   const when = { machine: "n1", number: 1, lastsMs: 100, ...step };
   const plan = cachePlan({ faults: [{ kind: "crash", machine: "n1", startMs: 100, endMs: 900, when }] });
   const loaded = loadPlan(planText(plan), "p.json", known);

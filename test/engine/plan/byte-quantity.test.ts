@@ -41,7 +41,7 @@ describe("an amount of bytes", () => {
     ["", undefined],
     [null, undefined],
     ["5constructor", undefined],
-  ])("refuses %j, suggesting %j", (input, suggestion) => {
+  ])("rejects %j and suggests %j", (input, suggestion) => {
     expect(problemOf(size, input)).toEqual({ message: SIZE, suggestion });
   });
 
@@ -70,7 +70,7 @@ describe("a bandwidth", () => {
     [1000, "1000B/s"],
     ["1MB/h", undefined],
     ["fast", undefined],
-  ])("refuses %j, suggesting %j", (input, suggestion) => {
+  ])("rejects %j and suggests %j", (input, suggestion) => {
     expect(problemOf(bandwidth, input)).toEqual({ message: BANDWIDTH, suggestion });
   });
 
@@ -80,7 +80,7 @@ describe("a bandwidth", () => {
   });
 });
 
-test("ranges have units at both ends, the smaller first", () => {
+test("size and bandwidth ranges need a unit at both ends, and the smaller end first", () => {
   expect(sizeRange.parse("16KB..64KB")).toEqual({ min: 16_000, max: 64_000 });
   expect(bandwidthRange.parse("10KB/s")).toEqual({ min: 10_000, max: 10_000 });
   expect(problemOf(bandwidthRange, "10..100KB/s").suggestion).toBe("10KB/s..100KB/s");
@@ -88,7 +88,7 @@ test("ranges have units at both ends, the smaller first", () => {
   expect(problemOf(sizeRange, "64KB..16KB").suggestion).toBe("16KB..64KB");
 });
 
-test("bytes are shown as a scenario would write them", () => {
+test("bytesText formats sizes with the units that scenarios use", () => {
   expect([0, 999, 1000, 64_000, 1_500_000, 2_000_000_000].map(bytesText)).toEqual([
     "0B",
     "999B",

@@ -35,7 +35,7 @@ const fault: fc.Arbitrary<Fault> = fc
   .map(([window, name, rest]) => ({ ...window, machine: name, ...rest }));
 
 testProperty([fc.array(fault, { maxLength: 6 })], { seed: 20260303, numRuns: amount(50, 200) })(
-  "the band that a plan's faults need is the one in which the clocks stay",
+  "clockBandMs equals the spread of clock errors that a plan's faults really cause",
   async (faults) => {
     const registry = worldHarness(MACHINES);
     for (const each of faults) injure(registry, each.kind, { ...each });

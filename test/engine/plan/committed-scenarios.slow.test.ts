@@ -26,7 +26,7 @@ const PLANS = amount(5, 20);
 
 const files = readdirSync(FOLDER).filter((name) => name.endsWith(".yaml"));
 
-test("the main stories are there", () => {
+test("the core scenario files exist", () => {
   expect(files).toEqual(
     expect.arrayContaining([
       "background-process-killed.yaml",
@@ -59,20 +59,17 @@ const cacheKinds = faultKinds.filter(
 test.each([
   ["everything.yaml", cacheKinds.filter(({ needsConnections }) => needsConnections !== true)],
   ["everything-connected.yaml", cacheKinds],
-])(
-  "%s has every kind of fault that may happen there, and in one seed or another each does",
-  (file, kinds) => {
-    const loaded = loadScenario(readFileSync(join(FOLDER, file), "utf8"), file, known);
-    if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
-    const all = kinds.map(({ kind }) => kind).toSorted();
-    expect([...new Set(loaded.value.faults.map(({ kind }) => kind))].toSorted()).toEqual(all);
-    const plans = Array.from({ length: SEEDS }, (_, seed) =>
-      drawPlan(loaded.value, { seed, system: plainCache, policy: "abd", invariants: ["linearizable"] }),
-    );
-    const seen = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
-    expect([...seen].toSorted()).toEqual(all);
-  },
-);
+])("%s lists every applicable fault kind, and some seed draws each of them", (file, kinds) => {
+  const loaded = loadScenario(readFileSync(join(FOLDER, file), "utf8"), file, known);
+  if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
+  const all = kinds.map(({ kind }) => kind).toSorted();
+  expect([...new Set(loaded.value.faults.map(({ kind }) => kind))].toSorted()).toEqual(all);
+  const plans = Array.from({ length: SEEDS }, (_, seed) =>
+    drawPlan(loaded.value, { seed, system: plainCache, policy: "abd", invariants: ["linearizable"] }),
+  );
+  const seen = new Set(plans.flatMap(({ faults }) => faults.map(({ kind }) => kind)));
+  expect([...seen].toSorted()).toEqual(all);
+});
 
 describe.each(files)("%s", (file) => {
   const text = readFileSync(join(FOLDER, file), "utf8");
@@ -80,7 +77,7 @@ describe.each(files)("%s", (file) => {
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
   const scenario = loaded.value;
 
-  test("is named as its file, tells its story, and knows its schema", () => {
+  test("has a name that matches its file, a schema line and the explanatory comments", () => {
     expect(`${scenario.name}.yaml`).toBe(file);
     expect(text.split("\n")[0]).toBe("# yaml-language-server: $schema=./scenario.schema.json");
     const { tags } = scenario;
@@ -94,11 +91,11 @@ describe.each(files)("%s", (file) => {
     expect(text).toMatch(/# What to look at: /);
   });
 
-  test("is in a set", () => {
+  test("is tagged with at least one scenario set", () => {
     expect(scenario.tags.filter((tag) => Object.hasOwn(SCENARIO_SETS, tag)).length).toBeGreaterThan(0);
   });
 
-  test(`gives ${PLANS} valid plans, each with the faults that it promises`, () => {
+  test(`gives ${PLANS} valid plans that contain the faults it lists`, () => {
     const leftOut = new Map<string, number>();
     for (let seed = 1; seed <= PLANS; seed++) {
       const plan = drawPlan(scenario, {
@@ -159,7 +156,7 @@ function hasMemoryLoss(kind: string): boolean {
   ].includes(kind);
 }
 
-test("editors are given the schema as it is (`vitest -u` writes it anew)", async () => {
+test("scenario.schema.json is up to date (fix with `vitest -u`)", async () => {
   const schema = await format(JSON.stringify(scenarioJsonSchema()), { parser: "json", printWidth: 110 });
   await expect(schema).toMatchFileSnapshot(join(FOLDER, "scenario.schema.json"));
 });

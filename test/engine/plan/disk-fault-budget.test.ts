@@ -91,7 +91,7 @@ function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number 
   return Math.min(...calm) + catchUpMs;
 }
 
-describe("faults of machines with journals", () => {
+describe("faults drawn for machines with write-ahead logs", () => {
   testProperty([durableScenario, fc.maxSafeNat()])("make valid plans", (scenario, seed) => {
     expect(checkScenario(scenario, known)).toEqual([]);
     const plan = draw(scenario, seed);
@@ -101,7 +101,7 @@ describe("faults of machines with journals", () => {
   });
 
   testProperty([durableScenario, fc.maxSafeNat()])(
-    "make no more machines forget at once than the budget says",
+    "never make more machines lose data at once than budget.forgetting",
     (scenario, seed) => {
       const plan = draw(scenario, seed);
       const impaired = plan.faults.flatMap((fault) =>
@@ -120,19 +120,22 @@ describe("faults of machines with journals", () => {
     },
   );
 
-  testProperty([durableScenario, fc.maxSafeNat()])("stop no machine that is down", (scenario, seed) => {
-    const plan = draw(scenario, seed);
-    for (const [index, fault] of plan.faults.entries()) {
-      for (const later of plan.faults.slice(index + 1)) {
-        if (later.startMs > fault.endMs) continue;
-        const both = stoppedBy(plan, fault).filter((machine) => stoppedBy(plan, later).includes(machine));
-        expect(both).toEqual([]);
+  testProperty([durableScenario, fc.maxSafeNat()])(
+    "never stop a machine that is already down",
+    (scenario, seed) => {
+      const plan = draw(scenario, seed);
+      for (const [index, fault] of plan.faults.entries()) {
+        for (const later of plan.faults.slice(index + 1)) {
+          if (later.startMs > fault.endMs) continue;
+          const both = stoppedBy(plan, fault).filter((machine) => stoppedBy(plan, later).includes(machine));
+          expect(both).toEqual([]);
+        }
       }
-    }
-  });
+    },
+  );
 
   testProperty([durableScenario, fc.maxSafeNat()])(
-    "count as forgetting only what loses a disk",
+    "count as data loss only if they lose or corrupt a disk",
     (scenario, seed) => {
       const plan = draw(scenario, seed);
       for (const fault of plan.faults) {

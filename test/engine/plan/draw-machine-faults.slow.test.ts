@@ -31,8 +31,8 @@ function faultsOf<Kind extends Fault["kind"]>(all: readonly Plan[], kind: Kind) 
   >[];
 }
 
-describe("machines", () => {
-  test("die after any number of events, each as likely", () => {
+describe("drawn machine faults", () => {
+  test("crash-at draws afterEvents uniformly from its range", () => {
     const faults = [{ kind: "crash-at", count: 1, afterEvents: "1..4" }];
     const counts = [0, 0, 0, 0];
     for (const { afterEvents } of faultsOf(plans({ faults }), "crash-at")) {
@@ -43,7 +43,7 @@ describe("machines", () => {
     for (const count of counts) expect(Math.abs(count - 25)).toBeLessThan(18);
   });
 
-  test("take their time for each event, and are down and up in a loop, within what the scenario says", () => {
+  test("slow-cpu and crash-loop draw their durations within the scenario's ranges", () => {
     const faults = [
       { kind: "slow-cpu", count: 1, cost: "5ms..9ms" },
       { kind: "crash-loop", count: 1, up: "30ms..40ms", down: "1s", lasts: "3s" },
@@ -59,7 +59,7 @@ describe("machines", () => {
     }
   });
 
-  test("restart in turn, in any order, each with the time to catch up before the next", () => {
+  test("rolling-restart uses every machine order, and leaves catch-up time between restarts", () => {
     const all = plans({ faults: [{ kind: "rolling-restart", count: 1 }], budget: { catchUp: "1500ms" } });
     const restarts = faultsOf(all, "rolling-restart");
     expect(restarts).toHaveLength(SEEDS);
@@ -70,7 +70,7 @@ describe("machines", () => {
     }
   });
 
-  test("do not restart in turn while another one is down, nor is another down while they do", () => {
+  test("rolling-restart does not overlap with the crash of another machine", () => {
     const all = plans({
       faults: [
         { kind: "rolling-restart", count: 1, lasts: "6s", down: "100ms", between: "2s..8500ms" },
@@ -99,14 +99,14 @@ describe("machines", () => {
   });
 });
 
-describe("clocks", () => {
+describe("drawn clock faults", () => {
   const wild = [
     { kind: "clock-offset", count: "0..2", by: "1ms..500ms" },
     { kind: "clock-jump", count: "0..3", by: "1ms..500ms", corrected: false },
     { kind: "clock-drift", count: "0..4", ppm: "100..100000", lasts: "1s..9s" },
   ];
 
-  test("stay within the budget, by faults that are made smaller or left out", () => {
+  test("are reduced or dropped to stay within budget.clockSkew", () => {
     const all = plans({ faults: wild, budget: { clockSkew: "100ms" } });
     const bands = all.map(({ faults }) => clockBandMs(faults));
     expect(Math.max(...bands)).toBeLessThanOrEqual(100);
@@ -122,7 +122,7 @@ describe("clocks", () => {
     }
   });
 
-  test("may be set back by any amount if there is only one", () => {
+  test("may set the clock back by any amount in a single-machine cluster", () => {
     const faults = [{ kind: "clock-jump", count: 1, by: "1s..9s", direction: "backward", corrected: false }];
     const alone = plans({ cluster: { machines: 1 }, faults });
     expect(faultsOf(alone, "clock-jump")).toHaveLength(SEEDS);
@@ -132,7 +132,7 @@ describe("clocks", () => {
     expect(two.map(clocksBeyondSkew)).not.toContain(null);
   });
 
-  test("are set back by a second to an hour if the only one has neither an amount nor a budget", () => {
+  test("set a single machine's clock back by 1 s to 1 h if no amount or budget is given", () => {
     const faults = [{ kind: "clock-jump", count: 1, direction: "backward", corrected: false }];
     const jumps = faultsOf(plans({ cluster: { machines: 1 }, faults }), "clock-jump");
     expect(jumps).toHaveLength(SEEDS);
@@ -142,7 +142,7 @@ describe("clocks", () => {
     }
   });
 
-  test("are off from the start of the run to the end of the faults, unless a scenario says otherwise", () => {
+  test("of kind clock-offset last for the whole fault phase by default", () => {
     const all = plans({ faults: [{ kind: "clock-offset", count: 1 }], budget: { clockSkew: "1s" } });
     for (const { startMs, endMs, offsetMs } of faultsOf(all, "clock-offset")) {
       expect([startMs, endMs]).toEqual([0, 10_000]);
@@ -155,7 +155,7 @@ describe("clocks", () => {
     ["clock-offset", "ahead", "behind", "offsetMs"],
     ["clock-jump", "forward", "backward", "jumpMs"],
     ["clock-drift", "fast", "slow", "ppm"],
-  ])("go wrong in the direction that is asked for: %s", (kind, plus, minus, field) => {
+  ])("follow the direction field: %s", (kind, plus, minus, field) => {
     const signs = (direction: string) => {
       const faults = [{ kind, count: 1, direction }];
       const all = plans({ faults, budget: { clockSkew: "1s" } });
@@ -166,7 +166,7 @@ describe("clocks", () => {
     expect(signs("either")).toEqual(new Set([1, -1]));
   });
 
-  test("are not mentioned in plans of scenarios that say nothing of them", () => {
+  test("are absent, and so is clockSkewMs, if the scenario has none", () => {
     expect(plans({ faults: [{ kind: "pause" }] }).some((plan) => "clockSkewMs" in plan)).toBe(false);
   });
 });
@@ -181,7 +181,7 @@ test.each([
   ["no seed", { grace: "3s" }, 2],
   ["every seed", { grace: "9s" }, 2],
 ])(
-  "a remark says that the budget leaves a rolling restart out of %s: %j, forgetting %i",
+  "graceRemarks matches a budget that drops a rolling restart from %s: %j, forgetting %i",
   (seeds, own, forgetting) => {
     const fields = {
       cluster: { machines: 5, replication: 5, durability: "journal" },

@@ -24,7 +24,7 @@ const crashes = [{ kind: "crash", count: 20, lasts: "100ms..1s" }];
 describe("a drawn plan", () => {
   const plan = draw(scenario());
 
-  test("says where it came from", () => {
+  test("records its scenario, seed, system, policy, invariants and phases", () => {
     expect(plan).toMatchObject({
       scenario: "x",
       seed: 1,
@@ -47,7 +47,7 @@ describe("a drawn plan", () => {
     expect({ ...other, system: "cache", policy: "abd", invariants: ["linearizable"] }).toEqual(plan);
   });
 
-  test("shares no object with its scenario, so that editing one leaves the other", () => {
+  test("shares no mutable object with its scenario", () => {
     const of = scenario({ invariants: ["a"] });
     const before = structuredClone(of);
     const drawn = draw(of);
@@ -58,7 +58,7 @@ describe("a drawn plan", () => {
     expect(of).toEqual(before);
   });
 
-  test("binds clients to machines in turn, and one auditor to each machine", () => {
+  test("assigns clients to machines round-robin, plus one audit client per machine", () => {
     expect(plan.clients).toEqual([
       { id: "c1", machine: "n1" },
       { id: "c2", machine: "n2" },
@@ -83,7 +83,7 @@ describe("a drawn plan", () => {
     expect(new Set(values).size).toBe(values.length);
   });
 
-  test("is in the order of time, from the safety phase into the settle phase", () => {
+  test("lists operations in time order, from the safety phase into the settle phase", () => {
     const times = plan.operations.map(({ atMs }) => atMs);
     expect(times).toEqual(times.toSorted((a, b) => a - b));
     const own = operationsOf(plan, "c1").map(({ atMs }) => atMs);
@@ -105,7 +105,7 @@ describe("a drawn plan", () => {
     expect((last?.atMs ?? Infinity) + manyKeys.deadlineMs).toBeLessThan(manyKeys.phases.endMs);
   });
 
-  test("shares the last reads of many keys among so many clients that each has time for its own", () => {
+  test("spreads the final reads of 1,000 keys over enough clients to space them 250 ms apart", () => {
     const manyKeys = draw(scenario({ workload: { keys: 1000 } }));
     const audit = manyKeys.operations.filter(({ client }) => client.startsWith("audit"));
     expect(new Set(audit.map(({ key, client }) => `${key} ${client.split("-")[1]}`)).size).toBe(3000);
@@ -118,7 +118,7 @@ describe("a drawn plan", () => {
     }
   });
 
-  test("keeps to the gap when there is one", () => {
+  test("spaces a client's operations by workload.gap", () => {
     const paced = draw(scenario({ workload: { gap: "100ms..200ms", bursts: 0, clients: 1 } }));
     const times = operationsOf(paced, "c1").map(({ atMs }) => atMs);
     const lastMs = times.at(-1) ?? 0;
@@ -126,7 +126,7 @@ describe("a drawn plan", () => {
     expect(lastMs).toBeLessThan(25 * 200);
   });
 
-  test("gives some operations less time than the others", () => {
+  test("gives a shorter deadline to the share of operations set by workload.impatient", () => {
     const deadlines = draw(scenario({ workload: { operations: 100, impatient: "20%" } })).operations.flatMap(
       ({ deadlineMs = null }) => (deadlineMs === null ? [] : [deadlineMs]),
     );
@@ -137,7 +137,7 @@ describe("a drawn plan", () => {
     expect(Math.max(...deadlines)).toBeLessThanOrEqual(1000);
   });
 
-  test("has nobody act before the clients begin", () => {
+  test("has no operation before workload.begins", () => {
     const late = draw(scenario({ workload: { begins: "2s" } }));
     const times = operationsOf(late, "c1").map(({ atMs }) => atMs);
     expect(times).toHaveLength(25);
@@ -145,7 +145,7 @@ describe("a drawn plan", () => {
     expect(Math.max(...times)).toBeLessThan(12_500);
   });
 
-  test("begins half of the changes of members just before all clients act", () => {
+  test("starts about half of the membership changes just before a burst of operations", () => {
     const aimedShare = (bursts: string): number => {
       const of = scenario({ cluster: { spares: 1 }, workload: { bursts }, changes: [{ add: ["s1"] }] });
       const plans = Array.from({ length: 200 }, (_, seed) => draw(of, seed));
@@ -158,7 +158,7 @@ describe("a drawn plan", () => {
     expect(aimedShare("0%")).toBeLessThan(0.1);
   });
 
-  test("brings the clients together in bursts", () => {
+  test("puts all clients' operations within 8 ms of each other when bursts is 100%", () => {
     const spreadMs = (bursts: string): number[] => {
       const drawn = draw(scenario({ workload: { bursts } }));
       return operationsOf(drawn, "c1").map((_, round) => {
@@ -171,7 +171,7 @@ describe("a drawn plan", () => {
   });
 });
 
-test("values are as long as the scenario says, and still tell their writes apart", () => {
+test("drawn values respect valueLength and stay unique", () => {
   const { operations } = draw(scenario({ workload: { valueLength: "1..50" } }));
   const values = operations.flatMap((operation) => inputOf(operation).value ?? []);
   expect(new Set(values).size).toBe(values.length);
@@ -179,7 +179,7 @@ test("values are as long as the scenario says, and still tell their writes apart
   expect(values.some(({ length }) => length > 30)).toBe(true);
 });
 
-describe("times to live", () => {
+describe("drawn TTLs", () => {
   const ttl = { lasts: "200ms..2s", share: "80%", aimed: "100%" };
 
   test("are within their range, on sets only", () => {
@@ -195,7 +195,7 @@ describe("times to live", () => {
     ).toBe(true);
   });
 
-  test("end amid other operations when they are aimed", () => {
+  test("expire close to other operations when ttl.aimed is set", () => {
     const nearest = (aimed: string): number => {
       const drawn = draw(scenario({ workload: { operations: 100, bursts: "100%", ttl: { ...ttl, aimed } } }));
       const times = drawn.operations.map(({ atMs }) => atMs);
@@ -211,7 +211,7 @@ describe("times to live", () => {
   });
 });
 
-describe("faults", () => {
+describe("drawn faults", () => {
   test("happen as often and last as long as the scenario says, within their window", () => {
     const spec = { kind: "slow", count: "2..4", lasts: "300ms..1s", between: "2s..6s", factor: "10..20" };
     const counts = new Set<number>();
@@ -232,14 +232,14 @@ describe("faults", () => {
     assert.deepEqual(counts, new Set([2, 3, 4]));
   });
 
-  test("of one kind may have several entries, drawn apart", () => {
+  test("from several entries of one kind are drawn independently", () => {
     const window = (between: string): object => ({ kind: "partition", count: 1, lasts: "1s", between });
     const { faults } = draw(scenario({ faults: [window("0s..3s"), window("3s..6s"), window("6s..9s")] }));
     expect(faults).toHaveLength(3);
     assert.equal(new Set(faults.map(({ startMs }) => startMs % 3000)).size, 3);
   });
 
-  test("begin, half of them, while all clients act", () => {
+  test("often begin during a burst of operations", () => {
     const startShare = (bursts: string): number => {
       const of = scenario({ workload: { bursts }, faults: [{ kind: "slow", count: 500, lasts: "500ms" }] });
       const { operations, faults } = draw(of);
@@ -252,7 +252,7 @@ describe("faults", () => {
     assertOrder(startShare("0%"), "<", 0.1);
   });
 
-  test("leave time to catch up before another machine forgets", () => {
+  test("leave budget.catchUp between crashes of different machines", () => {
     const { faults } = draw(scenario({ faults: crashes, budget: { catchUp: "3s" } }));
     assertOrder(faults.length, ">", 1);
     assertOrder(faults.length, "<", 20);
@@ -264,7 +264,7 @@ describe("faults", () => {
     }
   });
 
-  test("that disturb the network put off the end of a catch-up", () => {
+  test("do not crash a second machine while message loss delays the first one's catch-up", () => {
     const noisy = [...crashes, { kind: "loss", count: 1, share: 0.1, lasts: "10s" }];
     const { faults } = draw(scenario({ faults: noisy }));
     const machines = faults.flatMap((fault) => (fault.kind === "crash" ? [fault.machine] : []));
@@ -272,7 +272,7 @@ describe("faults", () => {
     expect(new Set(machines).size).toBe(1);
   });
 
-  test("may make as many machines forget at once as the budget says", () => {
+  test("crash as many machines at once as budget.forgetting allows", () => {
     const together = (forgetting: number): number => {
       const of = scenario({
         cluster: { machines: 5, replication: 5 },
@@ -291,20 +291,20 @@ describe("faults", () => {
   });
 });
 
-describe("what stays when something else changes", () => {
+describe("the rest of a drawn plan stays the same after", () => {
   const base = scenario({
     faults: [{ kind: "partition" }, { kind: "slow" }, { kind: "reorder", share: "10%..50%" }],
   });
   const plan = draw(base);
   const without = (kind: string): Plan["faults"] => plan.faults.filter((fault) => fault.kind !== kind);
 
-  test("another kind of fault", () => {
+  test("removing a kind of fault", () => {
     const fewer = { ...base, faults: base.faults.filter(({ kind }) => kind !== "partition") };
     expect(draw(fewer).faults).toEqual(without("partition"));
     expect(draw(fewer).operations).toEqual(plan.operations);
   });
 
-  test("one more fault of a kind", () => {
+  test("adding one more fault of a kind", () => {
     const of = (count: number): Plan["faults"] =>
       draw(
         scenario({
@@ -317,21 +317,21 @@ describe("what stays when something else changes", () => {
     expect(of(5)).toEqual(expect.arrayContaining(of(4)));
   });
 
-  test("one more client", () => {
+  test("adding a client", () => {
     const more = draw({ ...base, workload: { ...base.workload, clients: 5 } });
     const others = more.operations.filter(({ client }) => client !== "c5");
     expect(others).toEqual(plan.operations);
     expect(more.faults).toEqual(plan.faults);
   });
 
-  test("one more operation of each client, with a gap of its own", () => {
+  test("adding one operation per client, with a fixed gap", () => {
     const paced = (operations: number): Plan =>
       draw(scenario({ workload: { operations, gap: "100ms..300ms", ttl: { lasts: "1s", aimed: 0 } } }));
     const longer = new Set(paced(26).operations.map((operation) => JSON.stringify(operation)));
     for (const operation of paced(25).operations) expect(longer).toContain(JSON.stringify(operation));
   });
 
-  test("a kind of operation that no longer happens", () => {
+  test("removing a kind of operation from the mix", () => {
     const mix = { ...base.workload.mix, delete: 0 };
     const fewer = draw({ ...base, workload: { ...base.workload, mix } });
     for (const [i, before] of plan.operations.entries()) {
@@ -341,7 +341,7 @@ describe("what stays when something else changes", () => {
     expect(plan.operations.some(({ f }) => f === "delete")).toBe(true);
   });
 
-  test("values that expire", () => {
+  test("adding TTLs", () => {
     const ttl = { lasts: { min: 100, max: 200 }, share: 1, aimed: 0.5 };
     const expiring = draw({ ...base, workload: { ...base.workload, ttl } });
     const stripped = expiring.operations.map((operation) => {
@@ -351,7 +351,7 @@ describe("what stays when something else changes", () => {
     expect(stripped).toEqual(plan.operations);
   });
 
-  test("one more machine, but for what it takes upon itself", () => {
+  test("adding a machine, except for the faults that move to it", () => {
     const spec = {
       faults: [
         { kind: "crash", count: 3 },
@@ -372,7 +372,7 @@ describe("what stays when something else changes", () => {
   });
 });
 
-test("an unknown kind of fault is a bug of whoever built the scenario", () => {
+test("drawPlan throws for an unknown kind of fault", () => {
   const broken = {
     ...scenario(),
     faults: [{ kind: "quake", count: { min: 1, max: 1 }, lasts: { min: 1, max: 1 } }],
@@ -385,7 +385,7 @@ test.each([
   { share: "0.15%", min: 0.0015, max: 0.0015 },
   { share: "99.99%", min: 0.9999, max: 0.9999 },
   { share: "0%..0.04%", min: Number.MIN_VALUE, max: 0.0004 },
-])("a fault keeps a share of $share, which thousandths cannot express", ({ share, min, max }) => {
+])("a fault's share of $share is not rounded to thousandths", ({ share, min, max }) => {
   const [fault] = draw(scenario({ faults: [{ kind: "loss", count: 1, share }] })).faults;
   if (fault?.kind !== "loss") throw new Error("expected a loss");
   expect(fault.share).toBeGreaterThanOrEqual(min);

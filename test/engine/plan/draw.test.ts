@@ -26,34 +26,34 @@ function cell(a: number, b: number, side: number): number {
   return (Math.floor(a * side) * side + Math.floor(b * side)) / (side * side);
 }
 
-describe("mixing", () => {
+describe("the hash mixing functions", () => {
   const { k0 } = keysFromSeed(1);
   const hash = (ordinal: number): number => finalize(mixInt(k0, ordinal)) / 4_294_967_296;
   const hashText = (text: string): number => finalize(mixString(k0, text)) / 4_294_967_296;
 
-  test("gives the same bits on every engine", () => {
+  test("give fixed, known values for seed 1", () => {
     expect(keysFromSeed(1)).toEqual({ k0: 2_259_355_072, k1: 526_750_310 });
     expect(mixString(1, "net/n1>n2/delay")).toBe(2_500_421_723);
   });
 
-  test("is MurmurHash3: one round and the finalizer give its published values", () => {
+  test("match the published MurmurHash3 test vectors", () => {
     expect(finalize(1)).toBe(0x514e28b7);
     // The four bytes of "test" as one little-endian word; the algorithm adds the length in bytes at the end.
     expect(finalize(mixInt(0, 0x74736574) ^ 4)).toBe(0xba6bd213);
     expect(finalize(mixInt(0x9747b28c, 0x74736574) ^ 4)).toBe(0x704b81dc);
   });
 
-  test("is uniform over consecutive numbers, in its high and in its low bits", () => {
+  test("are uniform over consecutive numbers, in both high and low bits", () => {
     expect(chiSquare(256, hash)).toBeLessThan(chiSquareMax(256));
     expect(chiSquare(256, (i) => (hash(i) * 4096) % 1)).toBeLessThan(chiSquareMax(256));
   });
 
-  test("makes neighbouring numbers independent", () => {
+  test("give independent hashes for neighbouring numbers", () => {
     expect(chiSquare(256, (i) => cell(hash(i), hash(i + 1), 16))).toBeLessThan(chiSquareMax(256));
     expect(chiSquare(256, (i) => cell(hash(i), hash(i + 64), 16))).toBeLessThan(chiSquareMax(256));
   });
 
-  test("makes neighbouring texts independent", () => {
+  test("give independent hashes for similar strings", () => {
     expect(chiSquare(256, (i) => hashText(`c${i}`))).toBeLessThan(chiSquareMax(256));
     expect(chiSquare(256, (i) => cell(hashText(`c${i}`), hashText(`c${i + 1}`), 16))).toBeLessThan(
       chiSquareMax(256),
@@ -63,12 +63,12 @@ describe("mixing", () => {
     );
   });
 
-  test("makes neighbouring seeds independent", () => {
+  test("give independent hashes for neighbouring seeds", () => {
     const ofSeed = (seed: number): number => finalize(mixString(keysFromSeed(seed).k0, "x")) / 4_294_967_296;
     expect(chiSquare(256, (i) => cell(ofSeed(i), ofSeed(i + 1), 16))).toBeLessThan(chiSquareMax(256));
   });
 
-  test("flips half of the bits when one bit of the input flips", () => {
+  test("flip half of the output bits when one input bit flips", () => {
     for (let bit = 0; bit < 32; bit++) {
       let flipped = 0;
       for (let i = 0; i < 1000; i++) {
@@ -80,14 +80,14 @@ describe("mixing", () => {
     }
   });
 
-  test("tells apart the same characters cut differently", () => {
+  test("give different hashes for the same characters split differently", () => {
     const split = (...parts: string[]): number => parts.reduce(mixString, k0);
     expect(split("ab", "c")).not.toBe(split("a", "bc"));
     expect(split("abc")).not.toBe(split("abc", ""));
   });
 });
 
-describe("a draw", () => {
+describe("a seeded random draw", () => {
   const draw = createDraw(42);
 
   test("is a function of seed and path alone", () => {
@@ -108,7 +108,7 @@ describe("a draw", () => {
     );
   });
 
-  test("stays within its bounds, both ends of a whole number included", () => {
+  test("stays within its bounds, with both ends included for integers", () => {
     const seen = new Set<number>();
     for (let i = 0; i < 1000; i++) {
       const at = draw.at(i);
@@ -121,7 +121,7 @@ describe("a draw", () => {
     expect(draw.between("b", 1.5, 1.5)).toBe(1.5);
   });
 
-  test("picks each item as often, and a new last item only for itself", () => {
+  test("picks uniformly, and appending an item changes a pick only to that item", () => {
     expect(chiSquare(5, (i) => draw.at(i).pick("p", [0, 1, 2, 3, 4]) / 5)).toBeLessThan(chiSquareMax(5));
     for (let i = 0; i < 1000; i++) {
       const before = draw.at(i).pick("p", ["a", "b", "c"]);
@@ -142,7 +142,7 @@ describe("a draw", () => {
     expect(() => draw.weighted("w", [0, 0])).toThrow('no weight above zero at "w"');
   });
 
-  test("keeps what was picked when the weight of something else becomes zero", () => {
+  test("keeps a weighted pick when another item's weight becomes zero", () => {
     for (let i = 0; i < 1000; i++) {
       const before = draw.at(i).weighted("w", [5, 4, 1]);
       if (before !== 2) assert.equal(draw.at(i).weighted("w", [5, 4, 0]), before);
@@ -166,7 +166,7 @@ describe("a draw", () => {
     for (const count of orders.values()) expect(Math.abs(count - 1000)).toBeLessThan(150);
   });
 
-  test("refuses a number that is no ordinal", () => {
+  test("rejects a negative or fractional index", () => {
     expect(() => draw.at(-1)).toThrow("must be whole and from 0 to 2147483647, not -1");
     expect(() => draw.at(1.5)).toThrow("not 1.5");
   });

@@ -52,7 +52,7 @@ test("every field of every section is drawn, unless it is left out on purpose", 
   expect(missing(fields)).toEqual([".workload.from"]);
 });
 
-test("some journals are on disks with 2 % slow syncs", () => {
+test("some drawn scenarios put write-ahead logs on disks with 2 % slow syncs", () => {
   const isSlow = ({ cluster, disk }: (typeof drawn)[number]): boolean =>
     pathsIn(cluster, "").includes(".durability=journal") &&
     SLOW_SYNCS.includes((disk as { sync?: unknown } | undefined)?.sync);

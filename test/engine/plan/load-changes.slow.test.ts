@@ -32,8 +32,8 @@ function callTimes(events: readonly TraceEvent[]): number[] {
   return events.filter(({ kind }) => kind === "operator.call").map(({ timeUs }) => timeUs);
 }
 
-describe("changes of members", () => {
-  test("come to a plan in their order, and decide whom the final reads ask", () => {
+describe("membership changes in a scenario", () => {
+  test("appear in the plan in order, and the final reads go to the final members", () => {
     const plan = planOf(
       "changes:\n  - { add: [s1], at: 4s..5s }\n  - { drain: [n2, n3], at: 1s..2s, add: [s2] }\n",
     );
@@ -49,7 +49,7 @@ describe("changes of members", () => {
     expect(checkPlan(plan, { ...known, systems: ["cache"] })).toEqual([]);
   });
 
-  test("may begin while the one before is under way, and never after the safety phase", async () => {
+  test("may overlap the previous change with `meanwhile`", async () => {
     const plan = planOf("changes:\n  - { add: [s1], at: 2s }\n  - { add: [s2], meanwhile: 1ms..9ms }\n");
     const [first, second] = plan.changes ?? [];
     expect(second).toMatchObject({ meanwhile: true, add: ["s2"] });
@@ -65,7 +65,7 @@ describe("changes of members", () => {
     expect(calls.filter(({ data }) => (data as { isDone?: boolean }).isDone)).toHaveLength(2);
   });
 
-  test("may wait for a step of any machine, and so may those that are made meanwhile", async () => {
+  test("may be triggered by a message, and overlapping changes count from that moment", async () => {
     const plan = planOf(
       "changes:\n  - { add: [s1], at: 2s }\n" +
         "  - { add: [s2], meanwhile: 0ms, when: { sends: pull, number: 1, within: 2s } }\n" +
@@ -85,7 +85,7 @@ describe("changes of members", () => {
     expect(callTimes(events).slice(0, 3)).toEqual([2_000_000, atUs, atUs + 5000]);
   });
 
-  test("begin without their step when it does not come in time, and within the safety phase", async () => {
+  test("start anyway, within the safety phase, if their trigger does not occur in time", async () => {
     const when = "when: { sends: vote, within: 2s }";
     for (const [at, expectedUs] of [
       ["1s", 3_000_000],
@@ -96,7 +96,7 @@ describe("changes of members", () => {
     }
   });
 
-  test("cannot wait for a step that the system does not have, or for two", () => {
+  test("are rejected with an unknown trigger or with two triggers", () => {
     const loaded = load("changes: [{ add: [s1], when: { sends: pul } }]\n");
     expect(loaded.ok ? "" : loaded.problems.map(renderProblem).join()).toMatch(/"pul".*"pull"/s);
     const when = { sends: ["pull"], receives: ["pull"], number: 1, withinMs: 5 };
@@ -106,7 +106,7 @@ describe("changes of members", () => {
     ]);
   });
 
-  test("may be given up, if enough members stay even so", async () => {
+  test("may be abandoned with givesUp, if enough members remain either way", async () => {
     const givesUp = "givesUp: { after: 1ms..1500us }";
     const plan = planOf(`changes:\n  - { drain: [n2], at: 2s, ${givesUp} }\n  - { add: [s1], ${givesUp} }\n`);
     expect(plan.changes?.map(({ givesUpMs }) => givesUpMs)).toEqual([1, 1]);
@@ -125,7 +125,7 @@ describe("changes of members", () => {
     ]);
   });
 
-  test("may take a machine away for a while, if machines find each other", () => {
+  test("may temporarily drop below the replication factor only with discovery", () => {
     const finding = "transport: connections, discovery: true";
     const problemsOf = (cluster: string, changes: string): readonly string[] => {
       const text = `name: x\nstory: y\ncluster: { machines: 3${cluster} }\nchanges: ${changes}\n`;
@@ -139,7 +139,7 @@ describe("changes of members", () => {
     expect(problemsOf("", "[{ drain: [n3] }, { add: [n3] }]")).toEqual(isRefused);
   });
 
-  test("lose no majority at once, nor all known addresses, if machines find each other", () => {
+  test("with discovery may not remove a majority at once, or all initial members", () => {
     const problemsOf = (changes: string): readonly string[] => {
       const cluster = "{ machines: 3, spares: 3, transport: connections, discovery: true }";
       const loaded = loadScenario(
@@ -165,7 +165,7 @@ describe("changes of members", () => {
     ]);
   });
 
-  test("leave a plan without them as it was", () => {
+  test("add no changes field to the plan if there are none", () => {
     const plan = planOf("");
     expect("changes" in plan).toBe(false);
   });
@@ -178,7 +178,7 @@ describe("changes of members", () => {
     ["{ add: [s1], meanwhile: 1ms }", /changes\[0\]\.meanwhile.*there is no previous change/],
     ["{ at: 1s }", /changes\[0\].*names no machine/],
     ["{ add: [s1], at: 9s..11s }", /changes\[0\]\.at.*within the safety phase \(10s\)/],
-  ])("%s is refused, with its line", (change, message) => {
+  ])("are rejected, with the line number, for %s", (change, message) => {
     const loaded = load(`changes:\n  - ${change}\n`);
     if (loaded.ok) throw new Error("it was taken");
     const texts = loaded.problems.map(renderProblem).map((text) => text.replaceAll("\n", " "));

@@ -6,7 +6,7 @@ import { readPlan, readScenario } from "../../../sim/engine/plan/load/load-file.
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { known } from "./known-names.ts";
 
-describe("a file", () => {
+describe("a scenario file", () => {
   let folder: string;
   const file = (name: string): string => join(folder, name);
 
@@ -26,7 +26,7 @@ describe("a file", () => {
     return loaded.ok ? [] : loaded.problems.map(renderProblem);
   };
 
-  test("is read and named in its problems", () => {
+  test("is loaded, and problems in it include its path", () => {
     expect(readScenario(file("calm.yaml"), known)).toMatchObject({ ok: true, value: { name: "calm" } });
     expect(readPlan(file("calm.yaml"), known)).toMatchObject({
       ok: false,
@@ -34,7 +34,7 @@ describe("a file", () => {
     });
   });
 
-  test("that does not exist is compared with those that do", () => {
+  test("that does not exist is reported with the closest existing name", () => {
     expect(problemsOf(file("clam.yaml"))).toEqual([
       `${file("clam.yaml")}: no such file: expected a scenario; did you mean "${file("calm.yaml")}"?`,
     ]);
@@ -46,7 +46,7 @@ describe("a file", () => {
     ]);
   });
 
-  test("that is a directory, not text, or too large is refused", () => {
+  test("is rejected if it is a directory, not UTF-8, or larger than 1 MiB", () => {
     expect(problemsOf(file("folder.yaml"))).toEqual([
       `${file("folder.yaml")}: a directory: expected the file of a scenario`,
     ]);
@@ -59,14 +59,14 @@ describe("a file", () => {
   });
 
   // The superuser may read everything, so there is nothing to see.
-  test.skipIf(process.getuid?.() === 0)("that may not be read is refused", () => {
+  test.skipIf(process.getuid?.() === 0)("without read permission is rejected", () => {
     expect(problemsOf(file("secret.yaml"))).toEqual([
       `${file("secret.yaml")}: cannot be read: permission denied`,
     ]);
   });
 
   // A device never ends; whoever asks for its size is told zero.
-  test.skipIf(process.platform !== "linux")("that never ends is not read for ever", () => {
+  test.skipIf(process.platform !== "linux")("that is endless (/dev/zero) is rejected after 1 MiB", () => {
     expect(problemsOf("/dev/zero")).toEqual([
       "/dev/zero: larger than 1 MiB, the most that a scenario may have",
     ]);

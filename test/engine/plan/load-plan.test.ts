@@ -63,7 +63,7 @@ function fault(fields: object): Edit {
 }
 
 describe("a plan", () => {
-  test("is read from JSON, and from what people make of JSON by hand", () => {
+  test("is read from JSON, even with comments and trailing commas", () => {
     expect(loadPlan(text, "p.json", known)).toEqual({ ok: true, value: plan });
     expect(loadPlan(JSON.stringify(plan), "p.json", known)).toEqual({ ok: true, value: plan });
     const edited = text
@@ -77,7 +77,7 @@ describe("a plan", () => {
     expect(loadPlan(yaml.join(""), "p.yaml", known)).toEqual({ ok: true, value: plan });
   });
 
-  test("may have choices made by hand, with any identity but __proto__", () => {
+  test("may have hand-set choices with any name except __proto__", () => {
     const withChoices = { ...plan, choices: { "net/n1>n2/delay c1#1 0": 0.5, constructor: 0.25 } };
     expect(loadPlan(JSON.stringify(withChoices), "p.json", known)).toEqual({ ok: true, value: withChoices });
     const polluted = text.replace('"phases"', '"choices": { "__proto__": 0.5 },\n  "phases"');
@@ -87,7 +87,7 @@ describe("a plan", () => {
   });
 });
 
-describe("a text that is no plan", () => {
+describe("loadPlan reports one problem", () => {
   const cutOff = "the file ends in the middle of a plan: it was cut off; copy it again, or write it again";
 
   test.each<[what: string, text: string, problem: string]>([
@@ -165,11 +165,11 @@ describe("a text that is no plan", () => {
       `a: ${"x".repeat(1_048_576)}`,
       "p.json: larger than 1 MiB: a file of this size must be JSON, starting with a brace",
     ],
-  ])("%s", (_, text, problem) => {
+  ])("for %s", (_, text, problem) => {
     expect(problemsOf(text)).toEqual([problem]);
   });
 
-  test("a file that was cut off, wherever it was, has one problem: its end", () => {
+  test("at the end of the file, wherever the file was truncated", () => {
     for (let length = 1; length < text.length; length++) {
       const cut = text.slice(0, length).trimEnd();
       const lines = cut.split("\n");
@@ -178,7 +178,7 @@ describe("a text that is no plan", () => {
     }
   });
 
-  test("a large file that was cut off or broken is told without building a tree of it", () => {
+  test("with its position, for a truncated or malformed JSON file above 1 MiB", () => {
     const large = `{"format": "cache-sim/plan", "version": 1, "scenario": "${"x".repeat(1_100_000)}"`;
     expect(problemsOf(large)).toEqual([`p.json:1:1100058: ${cutOff}`]);
     expect(problemsOf(`${large} "seed": 1}`)).toEqual([
@@ -187,7 +187,7 @@ describe("a text that is no plan", () => {
   });
 });
 
-describe("what is wrong with a field", () => {
+describe("loadPlan reports an invalid field with its position", () => {
   test.each<[what: string, edit: Edit, ...expected: Expected[]]>([
     [
       "a missing field",
@@ -243,10 +243,10 @@ describe("what is wrong with a field", () => {
       (plan) => (plan.choices = { "net/n1>n2/loss c1#1 0": 1.25 }),
       ["1.25", "choices.net/n1>n2/loss c1#1 0: expected less than 1, got 1.25"],
     ],
-  ])("%s", (_, edit, ...expected) => expectAfter(edit, ...expected));
+  ])("for %s", (_, edit, ...expected) => expectAfter(edit, ...expected));
 });
 
-describe("a plan of version 1, whose operations had fields of their own", () => {
+describe("a version 1 plan", () => {
   const [set, get] = plan.operations as [PlanOperation, PlanOperation];
   const { f: _set, input: _input, ...write } = set;
   const { f: _get, ...read } = get;
@@ -258,7 +258,7 @@ describe("a plan of version 1, whose operations had fields of their own", () => 
     return JSON.stringify({ ...plan, version: 1, operations }, null, 2);
   };
 
-  test("is read as one of today", () => {
+  test("is converted to the current format", () => {
     expect(loadPlan(formerText({}), "p.json", known)).toEqual({ ok: true, value: plan });
     const call = { kind: "call", f: "get", input: null };
     expect(loadPlan(formerText(call), "p.json", { ...known, workloads: new Map() })).toEqual({
@@ -292,13 +292,13 @@ describe("a plan of version 1, whose operations had fields of their own", () => 
       '"c1:1"\n    }\n  ]',
       "operations[1].value: the same as that of operations[0]: values must be unique, so that a read identifies its write",
     ],
-  ])("has its problems where they stand: %s", (_, change, needle, problem) => {
+  ])("has its problems reported at their original position: %s", (_, change, needle, problem) => {
     const former = formerText(change);
     expect(problemsOf(former)).toEqual([`p.json:${placeOf(former, needle)} ${problem}`]);
   });
 });
 
-describe("what does not fit together", () => {
+describe("loadPlan's consistency checks", () => {
   test.each<[what: string, edit: Edit, ...expected: Expected[]]>([
     [
       "an unknown system, policy and invariant",
@@ -483,14 +483,14 @@ describe("what does not fit together", () => {
       ['"partition"', "faults[0].kind: partition needs at least 2 machines"],
       ['"n3"', 'faults[0].right[0]: expected one of the machines n1, got "n3"'],
     ],
-  ])("%s", (_, edit, ...expected) => expectAfter(edit, ...expected));
+  ])("report %s", (_, edit, ...expected) => expectAfter(edit, ...expected));
 
-  test("a policy of the user's own is a file", () => {
+  test("accept a file path as the policy", () => {
     expectAfter((plan) => (plan.policy = "policies/mine.ts"));
   });
 });
 
-test("a plan of thousands of operations is read, and its last mistake found, in little time", () => {
+test("a plan with thousands of operations loads, and a typo in it is reported with its line", () => {
   const scenario = scenarioSchema.parse({ name: "big", story: "s", workload: { operations: 1000 } });
   const large = drawPlan(scenario, {
     seed: 1,

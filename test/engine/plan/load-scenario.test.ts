@@ -75,7 +75,7 @@ describe("a short scenario", () => {
     });
   });
 
-  test("may keep journals, and then lose power and disks", () => {
+  test("may enable write-ahead logs together with power and disk faults", () => {
     const durable = load(
       `${HEAD}cluster: { machines: 2, durability: journal }\ndisk: { sync: { kind: constant, delay: 3ms } }\n` +
         "faults:\n  - { kind: power-loss }\n  - { kind: crash, disk: kept }\n  - { kind: slow-disk }\n" +
@@ -93,7 +93,7 @@ describe("a short scenario", () => {
     expect(load(`${HEAD}faults: [{ kind: crash }]`).faults).toMatchObject([{ kind: "crash", disk: "lost" }]);
   });
 
-  test("has defaults that follow from what it says", () => {
+  test("derives defaults such as replication and fault budget from its other fields", () => {
     expect(load(`${HEAD}cluster: { machines: 2 }`).cluster.replication).toBe(2);
     expect(load(`${HEAD}cluster: { machines: 2 }`).budget.forgetting).toBe(0);
     expect(load(`${HEAD}cluster: { machines: 7, replication: 5 }`).budget.forgetting).toBe(2);
@@ -119,7 +119,7 @@ describe("a short scenario", () => {
     expect(load("\uFEFFname: x\r\nstory: y\r\n").name).toBe("x");
   });
 
-  test("names every latency model as a person would", () => {
+  test("accepts constant, uniform and exponential latency with readable field names", () => {
     const latency = (text: string) => load(`${HEAD}network: { latency: ${text} }`).network.latency;
     expect(latency("{ kind: constant, delay: 5ms }")).toEqual({ kind: "constant", ms: 5 });
     expect(latency("{ kind: uniform, min: 1ms, max: 5ms }")).toEqual({ kind: "uniform", minMs: 1, maxMs: 5 });
@@ -129,7 +129,7 @@ describe("a short scenario", () => {
 
 const DURATION = "a duration with its unit (us, ms, s, m, h), such as 20ms or 1.5s";
 
-describe("what is wrong with a field is one line: where, what was expected, what was found", () => {
+describe("loadScenario reports position, expected value and actual value", () => {
   test.each<[what: string, text: string, problem: string]>([
     [
       "a misspelt value",
@@ -248,11 +248,11 @@ describe("what is wrong with a field is one line: where, what was expected, what
       "s.yaml:3:10 network: expected a mapping, got a list of 1",
     ],
     ["nothing instead of a mapping", "network:\n", "s.yaml:3:9 network: expected a mapping, got nothing"],
-  ])("%s", (_, text, problem) => {
+  ])("for %s", (_, text, problem) => {
     expect(problemsOf(HEAD + text)).toEqual([problem]);
   });
 
-  test("a missing story and a bad name", () => {
+  test("for a missing or empty story and an invalid name", () => {
     expect(problemsOf("name: my scenario\n")).toEqual([
       "s.yaml:1:1 story: missing: expected text",
       "s.yaml:1:7 name: expected a name of letters, digits, '.', '_' or '-', got \"my scenario\"",
@@ -262,7 +262,7 @@ describe("what is wrong with a field is one line: where, what was expected, what
     ]);
   });
 
-  test("JSON has positions too", () => {
+  test("for a scenario in JSON", () => {
     const text = '{\n  "name": "x",\n  "story": "y",\n  "network": {\n    "los": 0.5,\n    "loss": 2\n  }\n}';
     expect(problemsOf(text)).toEqual([
       "s.yaml:5:5 network.los: unknown key: expected latency, duplicate, reorder, corrupt, bandwidth, queue, regions, crossZone, links, messages or near",
@@ -270,7 +270,7 @@ describe("what is wrong with a field is one line: where, what was expected, what
     ]);
   });
 
-  test("all problems are told at once, in the order of the file, up to a screenful", () => {
+  test("for the first 20 problems in file order, and counts the rest", () => {
     const many = Array.from({ length: 30 }, (_, i) => `a${i}: 1\n`).join("");
     const problems = problemsOf(`story: y\n${many}name: x\nnetwork: { loss: 7 }\n`);
     expect(problems).toHaveLength(21);
@@ -279,7 +279,7 @@ describe("what is wrong with a field is one line: where, what was expected, what
   });
 });
 
-describe("what does not fit together", () => {
+describe("loadScenario's consistency checks", () => {
   test.each<[what: string, text: string, problem: string]>([
     [
       "more replicas than machines",
@@ -467,16 +467,16 @@ describe("what does not fit together", () => {
       "policies: [abd, abd]\n",
       's.yaml:3:17 policies[1]: "abd" is given twice: keep one',
     ],
-  ])("%s", (_, text, problem) => {
+  ])("report %s", (_, text, problem) => {
     expect(problemsOf(HEAD + text)).toEqual([problem]);
   });
 
-  test("a policy of the user's own is a file", () => {
+  test("accept a file path as a policy", () => {
     expect(problemsOf(`${HEAD}policies: [./my-policy.js, abd]\n`)).toEqual([]);
   });
 });
 
-describe("a text that is no scenario", () => {
+describe("loadScenario reports one problem", () => {
   test.each<[what: string, text: string, problem: string]>([
     [
       "an empty file",
@@ -543,11 +543,11 @@ describe("a text that is no scenario", () => {
       "{name: x, story: y",
       "s.yaml:1:19: the file ends in the middle of a scenario: it was cut off; copy it again, or write it again",
     ],
-  ])("%s", (_, text, problem) => {
+  ])("for %s", (_, text, problem) => {
     expect(problemsOf(text)).toEqual([problem]);
   });
 
-  test("a bomb of aliases", () => {
+  test("for an exponential expansion of YAML aliases", () => {
     const levels = Array.from({ length: 9 }, (_, i) => {
       return `a${i + 1}: &a${i + 1} [${Array.from({ length: 9 }, () => `*a${i}`).join(", ")}]\n`;
     });
@@ -556,7 +556,7 @@ describe("a text that is no scenario", () => {
     ]);
   });
 
-  test("endless nesting, closed or not, in YAML or JSON", () => {
+  test("for nesting deeper than 50 levels, in YAML or JSON", () => {
     const deep = (open: string, close: string, depth: number): string =>
       open.repeat(depth) + close.repeat(depth);
     expect(problemsOf(`a: ${deep("[", "]", 100)}`)).toEqual(["s.yaml:1:53: nested more than 50 levels deep"]);
@@ -569,7 +569,7 @@ describe("a text that is no scenario", () => {
     expect(problemsOf(`a: ${"[".repeat(10_000)}`)[0]).toMatch(/nested more than 50 levels deep$/);
   });
 
-  test("nothing is inherited from a prototype", () => {
+  test("names such as constructor and toString are not resolved through Object.prototype", () => {
     const scenario = load(`${HEAD}cluster: { machines: [constructor, toString, hasOwnProperty] }\n`);
     expect(scenario.cluster.machines).toEqual(["constructor", "toString", "hasOwnProperty"]);
     expect(problemsOf(`${HEAD}network: { constructor: 1 }\n`)).toEqual([

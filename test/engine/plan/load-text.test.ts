@@ -10,7 +10,7 @@ function read(text: string): unknown {
   return "source" in found ? found.source.value : found.problems.map(renderProblem).join();
 }
 
-describe("a text is read as people leave it", () => {
+describe("reading hand-edited or pasted YAML and JSON", () => {
   test.each([
     ["with the fence of a chat", "```yaml\nname: x\nkeys: [1, 2]\n```\n"],
     ["with a fence around JSON", '\n```json\n{ "name": "x", "keys": [1, 2] }\n```'],
@@ -18,11 +18,11 @@ describe("a text is read as people leave it", () => {
     ["with comments and a last comma", '{\n  "name": "x", // mine\n  "keys": [1, 2,],\n}'],
     ["with spaces that do not break, as on web pages", "name:\u00A0x\nkeys:\u00A0[1,\u00A02]\n"],
     ["with a byte-order mark and old line ends", "\uFEFFname: x\rkeys: [1, 2]\r"],
-  ])("%s", (_, text) => {
+  ])("parses a file %s", (_, text) => {
     expect(read(text)).toEqual({ name: "x", keys: [1, 2] });
   });
 
-  test("and texts within it stay as they are", () => {
+  test("leaves comment markers and curly quotes inside strings unchanged", () => {
     expect(read('{ "a": "http://x//y /* z */", // c\n "b": "“q”\u00A0r" }')).toEqual({
       a: "http://x//y /* z */",
       b: "“q”\u00A0r",
@@ -30,7 +30,7 @@ describe("a text is read as people leave it", () => {
     expect(read("{ a: //server/x, b: it’s }")).toEqual({ a: "//server/x", b: "it’s" });
   });
 
-  test("and what is wrong in it has its line", () => {
+  test("reports errors with their line in the original text", () => {
     expect(read("```yaml\nname: x\nname: y\n```")).toBe("f:3:1 name: is given twice: keep one");
     expect(read('// mine\n{ "a": 1,\n  “b”: 2 }')).toBe('f:3:3: a curly quote (“): write straight ones (")');
   });

@@ -68,7 +68,7 @@ test("the plan of a million operations on 100,000 keys is small and valid", () =
   expect(defaultRunLimitMs(planOperationCount(plan))).toBeGreaterThan(3_600_000);
 });
 
-test("traffic that is drawn during the run gives the same run and measures as a list", async () => {
+test("lazily generated traffic gives the same run and measures as a list of operations", async () => {
   const workload = {
     rate: [{ rate: 30 }, { at: "9s", rate: "50k/s" }],
     ttl: { lasts: "1s..9s" },
@@ -97,7 +97,7 @@ function lazyAndListed(fields: object, operations: number): [Plan, Plan] {
   ];
 }
 
-test("traffic reaches an origin in the same way as a list", async () => {
+test("lazily generated traffic causes the same origin queries as a list of operations", async () => {
   const origin = { concurrency: 1, serviceTime: "20ms" };
   const [lazy, listed] = lazyAndListed({ origin, application: { warm: true, ttl: "300ms" } }, 10);
   const [drawn, expected] = [await runChecked(lazy), await runChecked(listed)];
@@ -108,7 +108,7 @@ test("traffic reaches an origin in the same way as a list", async () => {
   expect([drawn.digest, drawn.violations]).toEqual([expected.digest, expected.violations]);
 });
 
-test("shrinking removes operations of traffic, and counts them in the original size", async () => {
+test("shrinking turns lazily generated traffic into a shorter list, and reports its original size", async () => {
   const [lazy, listed] = lazyAndListed({ network: { latency: { kind: "constant", delay: "100ms" } } }, 8);
   const result = await shrink(
     { ...lazy, invariants: ["linearizable"] },
@@ -135,7 +135,7 @@ test("monitors: all keeps every check in a long measurement", () => {
   expect([monitors, keySample]).toEqual([undefined, undefined]);
 });
 
-test("a wrong read is reported for the keys of the sample only", async () => {
+test("a wrong read is reported only for keys in keySample", async () => {
   const plan = planWith("abd", { workload: { rate: 2 } });
   const { record, violations } = await runChecked({ ...plan, keySample: { keys: ["k2"], of: 3 } });
   expect(violations).toEqual([]);
@@ -160,7 +160,7 @@ test("the audit ledger finds a second end thousands of operations later", () => 
   ]);
 });
 
-test("the operations of a large plan can be read and changed by their former names", () => {
+test("operations of a 10,001-operation plan can be read and changed by their version 1 field names", () => {
   const set: PlanOperation = {
     id: "c1#1",
     client: "c1",

@@ -26,7 +26,7 @@ function placed(text: string, problem: string): string {
 
 const faults = (text: string): string => `faults:\n  - { ${text} }\n`;
 
-describe("in a scenario", () => {
+describe("validating machine faults in a scenario", () => {
   test.each([
     ["kind: slow-cpu, cost: 0ms..5ms", "faults[0].cost: expected more than 0ms"],
     ["kind: slow-cpu, cost: 1ms..2m", "faults[0].cost: expected at most 1m"],
@@ -70,7 +70,7 @@ describe("in a scenario", () => {
       "kind: clock-offset, by: 5ms",
       "faults[0].kind: clock-offset makes a clock wrong, but budget.clockSkew is 0: set it to the largest allowed skew, or leave the fault out",
     ],
-  ])("%s", (fault, problem) => {
+  ])("rejects { %s }", (fault, problem) => {
     expect(ofScenario(faults(fault))).toEqual([placed(faults(fault), problem)]);
   });
 
@@ -86,17 +86,17 @@ describe("in a scenario", () => {
     ["kind: clock-jump, corrected: 1", "faults[0].corrected: expected true or false, got 1"],
     ["kind: clock-drift, ppm: 0..9", 'faults[0].ppm: expected at least 1, got "0..9"'],
     ["kind: clock-drift, ppm: 1..300000", 'faults[0].ppm: expected at most 200000, got "1..300000"'],
-  ])("with a budget, %s", (fault, problem) => {
+  ])("rejects { %s } under a clock skew budget of 50 ms", (fault, problem) => {
     const text = `${faults(fault)}budget: { clockSkew: 50ms }\n`;
     expect(ofScenario(text)).toEqual([placed(text, problem)]);
   });
 
-  test("a skew has its unit, and is not negative", () => {
+  test("rejects a clockSkew that is negative or has no unit", () => {
     expect(ofScenario("budget: { clockSkew: 50 }\n")[0]).toContain('did you mean "50ms"?');
     expect(ofScenario("budget: { clockSkew: -5ms }\n")[0]).toContain("expected a duration with its unit");
   });
 
-  test("whoever forgets needs a budget for it, however it comes about", () => {
+  test("rejects every fault that loses data if budget.forgetting is 0", () => {
     for (const kind of ["crash-at", "crash-loop", "rolling-restart"]) {
       const text = `budget: { forgetting: 0 }\n${faults(`kind: ${kind}, lasts: 9500ms`)}`;
       const problem = `faults[0].kind: ${kind} makes a machine lose its data, but budget.forgetting is 0: allow 1, or leave the fault out`;
@@ -117,12 +117,12 @@ describe("in a scenario", () => {
       "kind: power-loss, count: 3, lasts: 4s",
       "faults[0].count: expected at most 2, got 3: each takes at least 4s of 10s, and outages of one machine cannot overlap",
     ],
-  ])("more than there is room for, %s", (fault, problem) => {
+  ])("rejects more outages than fit into the time window: %s", (fault, problem) => {
     const text = `cluster: { machines: 3, durability: journal }\n${faults(fault)}`;
     expect(ofScenario(text)).toEqual([placed(text, problem)]);
   });
 
-  test("as many as there is room for are taken, and any number of what keeps no machine down", () => {
+  test("accepts outages that fit into the window, and any number of pauses", () => {
     for (const fault of [
       "kind: crash, among: n1, count: 2, lasts: 3s",
       "kind: crash, count: 0..60, lasts: 1s",
@@ -133,7 +133,7 @@ describe("in a scenario", () => {
     }
   });
 
-  test("a point or a process that is nowhere in the system's code is refused, if that is known", () => {
+  test("rejects an unknown crash point or process if the system's names are known", () => {
     const hooks = { crashpoints: ["before-store", "after-store"], processes: ["repair", "expiry"] };
     const problemsOf = (fault: string): string[] => {
       const loaded = loadScenario(HEAD + faults(fault), "s.yaml", { ...known, ...hooks });
@@ -155,13 +155,13 @@ describe("in a scenario", () => {
     expect(ofScenario(faults("kind: kill-process, process: nobody"))).toEqual([]);
   });
 
-  test("names from a file are no keys of an object's own", () => {
+  test("treats __proto__ as an ordinary process name, and rejects it as a fault kind", () => {
     expect(ofScenario(faults("kind: kill-process, process: __proto__"))).toEqual([]);
     expect(ofScenario(faults("kind: __proto__"))).toHaveLength(1);
   });
 });
 
-describe("in a plan", () => {
+describe("validating machine faults in a plan", () => {
   const window = { startMs: 100, endMs: 400 };
   const problemsOf = (...plans: object[]) => {
     const text = JSON.stringify(cachePlan({ faults: plans as never }));
@@ -169,7 +169,7 @@ describe("in a plan", () => {
     return loaded.ok ? [] : loaded.problems.map((problem) => renderProblem(problem).replace(/^\S+ /, ""));
   };
 
-  test("names of points, processes and detours are those of the system's code, if these are known", () => {
+  test("rejects unknown crash points, processes and detours if the system's names are known", () => {
     const hooks = { crashpoints: ["before-store"], processes: ["repair"], detours: ["write-back"] };
     const changes = {
       faults: [
@@ -223,11 +223,11 @@ describe("in a plan", () => {
       { kind: "clock-jump", machine: "n1", jumpMs: 5 },
       "faults[0].isCorrected: missing: expected true or false",
     ],
-  ])("%j", (fault, problem) => {
+  ])("rejects the fault %j", (fault, problem) => {
     expect(problemsOf({ ...window, ...fault })).toEqual([problem]);
   });
 
-  test("a machine that is down cannot go down, whatever the kinds", () => {
+  test("rejects a crash that overlaps a rolling restart of the same machine", () => {
     const rolling = { kind: "rolling-restart", ...window, machines: ["n1", "n2", "n3"], downMs: 50 };
     const crash = (startMs: number) => ({ kind: "crash", startMs, endMs: startMs + 20, machine: "n2" });
     expect(problemsOf(rolling, crash(170), crash(260))).toEqual([]);
@@ -239,7 +239,7 @@ describe("in a plan", () => {
     ]);
   });
 
-  test("may have clocks that are further apart than it says", () => {
+  test("accepts a clock offset larger than the plan's clockSkewMs", () => {
     expect(problemsOf({ ...window, kind: "clock-offset", machine: "n1", offsetMs: -5000 })).toEqual([]);
   });
 });

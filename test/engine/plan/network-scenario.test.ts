@@ -30,7 +30,7 @@ function planOf(text: string, seed = 1): Plan {
 }
 
 describe("zones", () => {
-  test("by number are dealt their machines in turn", () => {
+  test("given as a count get their machines round-robin", () => {
     expect(load("cluster: { machines: 5, zones: 2 }\n").cluster.zones).toEqual({
       z1: ["n1", "n3", "n5"],
       z2: ["n2", "n4"],
@@ -43,7 +43,7 @@ describe("zones", () => {
     expect(load("cluster: { machines: 3 }\n").cluster.zones).toBeUndefined();
   });
 
-  test("by name are as they are written, also in the plan", () => {
+  test("given by name are kept as written, in the scenario and the plan", () => {
     const text = "cluster:\n  machines: [a, b, c]\n  zones: { east: [a, c], constructor: [b] }\n";
     expect(load(text).cluster.zones).toEqual({ east: ["a", "c"], constructor: ["b"] });
     expect(planOf(text).cluster).toEqual({
@@ -89,12 +89,12 @@ describe("zones", () => {
       "cluster: { zones: many }\n",
       's.yaml:3:19 cluster.zones: expected a number of zones or a mapping of their names to their machines, got "many"',
     ],
-  ])("%s is refused", (_, text, problem) => {
+  ])("are rejected for %s", (_, text, problem) => {
     expect(problemsOf(text)[0]).toBe(problem);
   });
 });
 
-describe("a network", () => {
+describe("a scenario's network", () => {
   test("may differ between zones and on single links", () => {
     const text =
       "cluster: { machines: 4, zones: 2 }\n" +
@@ -128,7 +128,7 @@ describe("a network", () => {
     expect(loadPlan(JSON.stringify(plan), "p.json", known)).toEqual({ ok: true, value: plan });
   });
 
-  test("has latencies by mixture and by measurement", () => {
+  test("accepts Pareto, mixture and empirical latency distributions", () => {
     const latency = (text: string) => load(`network:\n  latency: ${text}\n`).network.latency;
     expect(latency("{ kind: pareto, min: 235us, shape: 10 }")).toEqual({
       kind: "pareto",
@@ -233,15 +233,15 @@ describe("a network", () => {
       "  latency: { kind: empirical, points: [[0%, 3ms], [100%, 2ms]] }\n",
       "s.yaml:4:58 network.latency.points[1][1]: expected at least the 3ms before it, got 2ms",
     ],
-  ])("%s is refused", (_, text, problem) => {
+  ])("is rejected for %s", (_, text, problem) => {
     expect(problemsOf(`network:\n${text}`)[0]).toBe(problem);
   });
 });
 
-describe("where a fault happens", () => {
+describe("the target of a fault", () => {
   const FIVE = "cluster: { machines: 5, zones: 2 }\n";
 
-  test("is drawn from what the scenario allows", () => {
+  test("is drawn from the machines and zones in among, from and to", () => {
     const where = (fault: string, field: string): Set<unknown> =>
       new Set(
         Array.from({ length: 30 }, (_, seed) =>
@@ -260,7 +260,7 @@ describe("where a fault happens", () => {
     expect(where("kind: congestion, to: n2", "to")).toEqual(new Set(["n2"]));
   });
 
-  test("leaves other draws as they were when nothing is said", () => {
+  test('is drawn the same with "*" as with no restriction', () => {
     const faults = (text: string) => planOf(`cluster: { machines: 5 }\nfaults: [{ ${text} }]\n`, 7).faults;
     expect(faults("kind: slow")).toEqual(faults('kind: slow, among: "*"'));
     expect(faults("kind: slow-link")).toEqual(faults('kind: slow-link, from: "*", to: "*"'));
@@ -296,17 +296,17 @@ describe("where a fault happens", () => {
       "{ kind: congestion, bandwidth: 5KB/s..1KB/s }",
       's.yaml:4:41 faults[0].bandwidth: expected a range with its smaller end first, got "5KB/s..1KB/s"; did you mean "1KB/s..5KB/s"?',
     ],
-  ])("is checked: %s", (fault, problem) => {
+  ])("is rejected if invalid: %s", (fault, problem) => {
     expect(problemsOf(`${FIVE}faults: [${fault}]\n`)[0]).toBe(problem);
   });
 
-  test("a bridge and a ring need enough machines", () => {
+  test("needs at least four machines for the majority-ring partition", () => {
     expect(problemsOf("faults: [{ kind: partition, shape: [halves, bridge, majority-ring] }]\n")).toEqual([
       "s.yaml:3:36 faults[0].shape: majority-ring needs at least 4 machines, got 3",
     ]);
   });
 
-  test("zone-outage needs zones", () => {
+  test("needs two zones for the zone-outage partition", () => {
     expect(problemsOf("faults: [{ kind: partition, shape: [zone-outage] }]\n")).toEqual([
       "s.yaml:3:36 faults[0].shape: zone-outage needs two zones: assign machines to them in cluster.zones",
     ]);
@@ -321,11 +321,11 @@ describe("a plan", () => {
   };
   const { network, cluster } = toyPlan();
 
-  test("of before has neither zones nor links, and loads", () => {
+  test("without zones or links still loads", () => {
     expect(problems({})).toEqual([]);
   });
 
-  test("is refused where its zones, links and faults do not fit", () => {
+  test("is rejected if its zones, links or faults are inconsistent with its machines", () => {
     expect(problems({ cluster: { ...cluster, zones: { z1: ["n1"], z2: ["n2", "n9"] } } })).toEqual([
       'cluster.zones: "n3" is in no zone: put every machine in one',
       'cluster.zones.z2[1]: expected one of the machines n1, n2 or n3, got "n9"',

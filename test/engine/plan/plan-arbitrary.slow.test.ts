@@ -35,9 +35,9 @@ const problemsOf = (plan: Plan) => {
 };
 
 describe.each(["partition-heal", "everything", "drain-node", "torn-journal", "zone-outage"])(
-  "plans of %s",
+  "fast-check plans for %s",
   (scenario) => {
-    test("can be loaded, and so can whatever they shrink to", () => {
+    test("are valid, and so is every shrink candidate", () => {
       const tried: Plan[] = [];
       let asked = 0;
       // As good as any property: fails in no order that a plan would suggest.
@@ -55,7 +55,7 @@ describe.each(["partition-heal", "everything", "drain-node", "torn-journal", "zo
   },
 );
 
-test("a plan shrinks to what its failure needs, and to nothing else", () => {
+test("a fast-check plan shrinks to only the operation and fault that its failure needs", () => {
   const isBad = ({ operations, faults }: Plan): boolean =>
     operations.some(({ f }) => f === "delete") && faults.some(({ kind }) => kind === "partition");
   const { operations, faults, cluster, clients } = smallest(plansOf("everything"), isBad, 3);
@@ -65,7 +65,7 @@ test("a plan shrinks to what its failure needs, and to nothing else", () => {
   expect(cluster.machines.length).toBeLessThanOrEqual(2);
 });
 
-test("a step never makes a plan larger", () => {
+test("a fast-check shrink step never makes a plan larger", () => {
   const start = planOf(registry, { scenario: loadedScenario("crash-restart"), policy: "abd" }, 11);
   const arbitrary = plansOf("crash-restart");
   const size = planSize(start);
@@ -77,7 +77,7 @@ test("a step never makes a plan larger", () => {
   }
 });
 
-test("an example is taken as a plan, and shrinks too", () => {
+test("a plan passed as a fast-check example can be shrunk", () => {
   const arbitrary = plansOf("partition-heal");
   const start = planOf(registry, { scenario: loadedScenario("partition-heal"), policy: "abd" }, 1);
   expect(arbitrary.canShrinkWithoutContext(start)).toBe(true);
@@ -97,7 +97,7 @@ test("a counterexample is printed as a plan that one can save", () => {
   expect(loadPlan(fc.stringify(counterexample?.[0]), "printed.json", known).ok).toBe(true);
 });
 
-test("the same seed of fast-check gives the same plans, within the seeds that were asked for", () => {
+test("the same fast-check seed gives the same plans, with seeds in the requested range", () => {
   const scenario = loadedScenario("calm");
   const arbitrary = arbitraryPlan({ registry, scenario, policy: "abd", seeds: { first: 5, last: 6 } });
   const sample = (): string[] => fc.sample(arbitrary, { seed: 1, numRuns: 10 }).map(planText);
@@ -105,11 +105,11 @@ test("the same seed of fast-check gives the same plans, within the seeds that we
   expect(new Set(fc.sample(arbitrary, 30).map(({ seed }) => seed))).toEqual(new Set([5, 6]));
 });
 
-test("a policy that nobody has is refused before any property is run", () => {
+test("the plan arbitrary throws for an unknown policy before any property runs", () => {
   expect(() => plansOf("calm", "no-such")).toThrow('no policy is called "no-such"');
 });
 
-test("what the policy naive does wrong is found, and made small", async () => {
+test("fast-check finds naive's linearizability violation and shrinks it to at most five operations", async () => {
   const invariant = "linearizable";
   const { counterexample } = await fc.check(
     fc.asyncProperty(plansOf("partition-heal", "naive"), async (drawn) => {
@@ -123,19 +123,19 @@ test("what the policy naive does wrong is found, and made small", async () => {
   expect(size.faults).toBeLessThanOrEqual(1);
 });
 
-describe("cuts of a list", () => {
-  test("leave out everything first, then halves from the end, down to single items", () => {
+describe("cuts (the ranges that shrinking tries to remove)", () => {
+  test("remove the whole list first, then halves from the end, down to single items", () => {
     const seen = [...cuts(4, null)].map((cut) => without([1, 2, 3, 4], cut).join(""));
     expect(seen).toEqual(["", "12", "34", "123", "124", "134", "234"]);
   });
 
-  test("go on before the place of a success, and then through all that are smaller", () => {
+  test("resume before the last successful removal, then continue with smaller sizes", () => {
     // Of 1 to 4, the half 3 4 was left out: 1 2 is left.
     const seen = [...cuts(2, { size: 2, end: 4 })].map((cut) => without([1, 2], cut).join(""));
     expect(seen).toEqual(["", "1", "2"]);
   });
 
-  test("of an empty list are none", () => {
+  test("are empty for an empty list", () => {
     expect([...cuts(0, null)]).toEqual([]);
   });
 });

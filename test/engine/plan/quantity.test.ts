@@ -51,7 +51,7 @@ describe("a duration", () => {
     [["20ms"], undefined],
     [{ ms: 20 }, undefined],
     ["5constructor", undefined],
-  ])("refuses %j, suggesting %j", (input, suggestion) => {
+  ])("rejects %j and suggests %j", (input, suggestion) => {
     expect(problemOf(duration, input)).toEqual({
       message: "expected a duration with its unit (us, ms, s, m, h), such as 20ms or 1.5s",
       suggestion,
@@ -63,7 +63,7 @@ describe("a duration", () => {
     expect(problemOf(duration, "721h").message).toBe("expected at most 30 days");
   });
 
-  test("is shown as a scenario would write it", () => {
+  test("is formatted with the units that scenarios use", () => {
     expect([0, 0.25, 20, 999, 1000, 1500, 120_000].map(durationText)).toEqual([
       "0ms",
       "250us",
@@ -77,7 +77,7 @@ describe("a duration", () => {
 });
 
 describe("a range", () => {
-  test("has two ends, or one quantity as both", () => {
+  test("is parsed from min..max, or from a single value for both ends", () => {
     expect(durationRange.parse("200ms..3s")).toEqual({ min: 200, max: 3000 });
     expect(durationRange.parse(" 200ms .. 3s ")).toEqual({ min: 200, max: 3000 });
     expect(durationRange.parse("1s")).toEqual({ min: 1000, max: 1000 });
@@ -87,7 +87,7 @@ describe("a range", () => {
     expect(factorRange.parse("1.5..10")).toEqual({ min: 1.5, max: 10 });
   });
 
-  test("has its smaller end first", () => {
+  test("with its larger end first is rejected, with a suggestion", () => {
     expect(problemOf(durationRange, "3s..500ms")).toEqual({
       message: "expected a range with its smaller end first",
       suggestion: "500ms..3s",
@@ -95,7 +95,7 @@ describe("a range", () => {
     expect(problemOf(countRange, "5..2").suggestion).toBe("2..5");
   });
 
-  test("has units at both ends", () => {
+  test("without a unit at both ends is rejected, with a suggestion", () => {
     expect(problemOf(durationRange, "500..800ms").suggestion).toBe("500ms..800ms");
     expect(problemOf(durationRange, "1s..2").suggestion).toBe("1s..2s");
     expect(problemOf(durationRange, "1..2").suggestion).toBe("1ms..2ms");
@@ -103,7 +103,7 @@ describe("a range", () => {
     expect(problemOf(durationRange, "1s..soon").suggestion).toBeUndefined();
   });
 
-  test("has no more and no fewer than two ends", () => {
+  test("with a missing or a third end is rejected", () => {
     expect(problemOf(durationRange, "1s..2s..3s").message).toBe(
       "expected one quantity or a range such as 200ms..3s",
     );
@@ -132,7 +132,7 @@ describe("a probability", () => {
     ["-5%", undefined],
     [Number.NaN, undefined],
     ["often", undefined],
-  ])("refuses %j, suggesting %j", (input, suggestion) => {
+  ])("rejects %j and suggests %j", (input, suggestion) => {
     const message = "expected a probability from 0 to 1, such as 0.05 or 5%";
     expect(problemOf(share, input)).toEqual({ message, suggestion });
   });

@@ -168,8 +168,8 @@ function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number 
   return Math.min(...calm) + catchUpMs;
 }
 
-describe("any scenario that may be written", () => {
-  testProperty([scenarioInput])("is read from its text as from its value", (input) => {
+describe("any valid scenario", () => {
+  testProperty([scenarioInput])("loads from JSON text to the same value as from an object", (input) => {
     const loaded = loadScenario(JSON.stringify(input, null, 1), "s.yaml", known);
     expect(loaded).toEqual({ ok: true, value: scenarioSchema.parse(input) });
     expect(checkScenario(scenarioSchema.parse(input), known)).toEqual([]);
@@ -192,27 +192,30 @@ describe("any scenario that may be written", () => {
     },
   );
 
-  testProperty([arbitraryScenario, arbitrarySeed])("keeps its own promises", (scenario, seed) => {
-    const { operations, faults, phases, swarm } = draw(scenario, seed);
-    const { workload, cluster } = scenario;
-    const audits = cluster.machines.length * workload.keys.length;
-    expect(operations).toHaveLength(workload.clients * workload.operations + audits);
-    expect(operations.filter(({ atMs }) => atMs >= phases.settleMs)).toHaveLength(audits);
-    for (const fault of faults) {
-      const specs = scenario.faults.filter(({ kind }) => kind === fault.kind);
-      expect(specs.some((spec) => isOf(spec, fault))).toBe(true);
-    }
-    for (const kind of ["partition", "slow", "loss"]) {
-      const specs = scenario.faults.filter((spec) => spec.kind === kind);
-      const count = faults.filter((fault) => fault.kind === kind).length;
-      if (swarm?.[kind] === 0) {
-        expect(count).toBe(0);
-        continue;
+  testProperty([arbitraryScenario, arbitrarySeed])(
+    "gives plans with the operation and fault counts that it specifies",
+    (scenario, seed) => {
+      const { operations, faults, phases, swarm } = draw(scenario, seed);
+      const { workload, cluster } = scenario;
+      const audits = cluster.machines.length * workload.keys.length;
+      expect(operations).toHaveLength(workload.clients * workload.operations + audits);
+      expect(operations.filter(({ atMs }) => atMs >= phases.settleMs)).toHaveLength(audits);
+      for (const fault of faults) {
+        const specs = scenario.faults.filter(({ kind }) => kind === fault.kind);
+        expect(specs.some((spec) => isOf(spec, fault))).toBe(true);
       }
-      expect(count).toBeGreaterThanOrEqual(specs.reduce((sum, spec) => sum + spec.count.min, 0));
-      expect(count).toBeLessThanOrEqual(specs.reduce((sum, spec) => sum + spec.count.max, 0));
-    }
-  });
+      for (const kind of ["partition", "slow", "loss"]) {
+        const specs = scenario.faults.filter((spec) => spec.kind === kind);
+        const count = faults.filter((fault) => fault.kind === kind).length;
+        if (swarm?.[kind] === 0) {
+          expect(count).toBe(0);
+          continue;
+        }
+        expect(count).toBeGreaterThanOrEqual(specs.reduce((sum, spec) => sum + spec.count.min, 0));
+        expect(count).toBeLessThanOrEqual(specs.reduce((sum, spec) => sum + spec.count.max, 0));
+      }
+    },
+  );
 
   function isOf(spec: FaultSpec, { startMs, endMs }: Plan["faults"][number]): boolean {
     const { min, max } = spec.between ?? { min: 0, max: 2000 };
@@ -239,7 +242,7 @@ describe("any scenario that may be written", () => {
   });
 
   testProperty([arbitraryScenario, arbitrarySeed])(
-    "leaves all else as it was when a client is added",
+    "gives the same other operations and faults when a client is added",
     (scenario, seed) => {
       const { workload } = scenario;
       const before = draw(scenario, seed);
@@ -251,7 +254,7 @@ describe("any scenario that may be written", () => {
   );
 
   testProperty([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "crash")])(
-    "leaves all else as it was when a kind of fault is removed",
+    "gives the same operations and other faults when a kind of fault is removed",
     (scenario, seed, kind) => {
       const before = draw(scenario, seed);
       const after = draw(withoutKind(scenario, kind), seed);
@@ -268,7 +271,7 @@ describe("any scenario that may be written", () => {
   );
 
   testProperty([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "duplicate")])(
-    "leaves crashes as they were as well, when the budget withholds none",
+    "gives the same crash when another fault kind is removed, if the budget drops none",
     (scenario, seed, kind) => {
       // One that may forget at a time, and one that does.
       const crash = scenario.faults.find((spec) => spec.kind === "crash");
@@ -282,7 +285,7 @@ describe("any scenario that may be written", () => {
   );
 
   testProperty([arbitraryScenario, arbitrarySeed])(
-    "leaves all else as it was when nothing is deleted",
+    "gives the same other operations when deletes are removed from the mix",
     (scenario, seed) => {
       const mix = { ...scenario.workload.mix, delete: 0 };
       const before = draw(scenario, seed).operations;
@@ -295,7 +298,7 @@ describe("any scenario that may be written", () => {
   );
 });
 
-describe("no text makes a loader throw", () => {
+describe("loading never throws", () => {
   const chunks = fc.constantFrom(
     ...Array.from("{}[]:,-?&*!|>%@`'\"#\n\t ab1.~\\"),
     "name",
@@ -310,17 +313,20 @@ describe("no text makes a loader throw", () => {
     fc.array(chunks).map((parts) => parts.join("")),
   );
 
-  testProperty([anyText], { numRuns: amount(400, 2000) })("whatever it says", (text) => {
-    for (const loaded of [loadScenario(text, "f", known), loadPlan(text, "f", known)]) {
-      expect(loaded.ok).toBe(false);
-      for (const problem of loaded.ok ? [] : loaded.problems) {
-        expect(renderProblem(problem)).not.toMatch(/\n|undefined|\[object/);
+  testProperty([anyText], { numRuns: amount(400, 2000) })(
+    "for arbitrary text, and reports readable one-line problems",
+    (text) => {
+      for (const loaded of [loadScenario(text, "f", known), loadPlan(text, "f", known)]) {
+        expect(loaded.ok).toBe(false);
+        for (const problem of loaded.ok ? [] : loaded.problems) {
+          expect(renderProblem(problem)).not.toMatch(/\n|undefined|\[object/);
+        }
       }
-    }
-  });
+    },
+  );
 
   testProperty([scenarioInput, fc.nat(), fc.nat(), fc.string()])(
-    "however a good one was damaged",
+    "for a corrupted scenario, and reports positions inside the file",
     (input, from, length, inserted) => {
       const text = JSON.stringify(input, null, 1);
       const start = from % text.length;

@@ -18,7 +18,7 @@ for (const trial of trials(schema)) {
 }
 
 test.each([...trialsOf])(
-  "%s: what an editor accepts the reader accepts, and the other way round",
+  "%s: the JSON schema for editors and the loader accept the same values",
   (_, tried) => {
     const differences = new Set<string>();
     const accepted = new Set<string>();

@@ -34,7 +34,7 @@ function distinct(numbers: readonly (number | undefined)[]): (number | undefined
   return [...new Set(numbers)].sort((a = 0, b = 0) => a - b);
 }
 
-test("seeds draw sizes, periods, copies and keys, and often keep the usual ones", () => {
+test("small worlds vary page size, grace period, replication and key count by seed", () => {
   const plans = plansOf({ cluster: { machines: 6 }, workload: { clients: 4, operations: 30, keys: 3 } });
   expect(distinct(plans.map(({ thresholds }) => thresholds?.["versionsPerPull"]))).toEqual([
     1,
@@ -50,7 +50,7 @@ test("seeds draw sizes, periods, copies and keys, and often keep the usual ones"
   expect(Math.max(...graces)).toBeLessThanOrEqual(8000);
 });
 
-test("there are never fewer members than copies, and what the scenario sets stays", () => {
+test("small worlds keep replication within the member count, and keep the scenario's settings", () => {
   const plans = plansOf({
     cluster: { machines: 4, replication: 2 },
     changes: [{ drain: ["n4"] }],
@@ -67,7 +67,7 @@ test("there are never fewer members than copies, and what the scenario sets stay
   }
 });
 
-test("a policy whose parameters need so many copies has them, and as many machines", () => {
+test("small worlds use only replication factors that the policy's parameters allow", () => {
   const fields = { cluster: { machines: 6, replication: 3 }, faults: [{ kind: "crash", count: 3 }] };
   const copies = (policy: string) =>
     distinct(
@@ -82,7 +82,7 @@ test("a policy whose parameters need so many copies has them, and as many machin
   expect(copies("quorum(read=2,write=2)")).toEqual([2, 3]);
 });
 
-test("some worlds have no faults, one change of members, monotonic clocks, or clients in a hurry", () => {
+test("some small worlds have no faults, one membership change, monotonic clocks or rapid clients", () => {
   const plans = plansOf({
     cluster: { machines: 4, spares: 2 },
     workload: { clients: 2, operations: 20 },
@@ -101,7 +101,7 @@ test("some worlds have no faults, one change of members, monotonic clocks, or cl
   expect(hurried.length).toBeLessThan(60);
 });
 
-test("in some there is one machine alone, where all values expire and operations take no time", () => {
+test("some small worlds have a single machine, TTLs on all writes and no detours", () => {
   const plans = plansOf({
     cluster: { machines: 5 },
     workload: { mix: { set: 1 }, ttl: { lasts: "1s", share: "10%" } },
@@ -116,7 +116,7 @@ test("in some there is one machine alone, where all values expire and operations
   }
 });
 
-test("in some, machines and keys have names as people give them, wherever the scenario names a machine", () => {
+test("some small worlds rename machines and keys, consistently in links, changes and faults", () => {
   const plans = plansOf({
     cluster: { machines: 4, spares: 1 },
     network: { links: [{ from: "n1", loss: "1%" }] },
@@ -141,7 +141,7 @@ test("in some, machines and keys have names as people give them, wherever the sc
   ).toBe(true);
 });
 
-test("some machines have clients before they are members", () => {
+test("some small worlds give a spare machine clients before it joins", () => {
   const plans = plansOf({ cluster: { machines: 3, spares: 1 }, changes: [{ add: ["s1"] }] });
   const served = plans.filter(({ clients }) =>
     clients.some(({ id, machine }) => /^c\d+$/.test(id) && machine === "s1"),
@@ -150,19 +150,19 @@ test("some machines have clients before they are members", () => {
   for (const { changes } of served) expect(changes).toHaveLength(1);
 });
 
-test("what is kept in a journal expires by wall clocks", () => {
+test("small worlds with a write-ahead log never use relative TTLs", () => {
   for (const { cluster } of plansOf({ cluster: { machines: 3, durability: "journal" } })) {
     expect(cluster.ttlMode).toBeUndefined();
   }
 });
 
-test("machines that a fault names are always there", () => {
+test("small worlds keep the machines that a fault names", () => {
   const faults = [{ kind: "slow-link", from: "n5", to: "n4", count: 1 }];
   const plans = plansOf({ cluster: { machines: 5 }, swarm: false, faults });
   for (const { cluster } of plans) expect(cluster.machines).toHaveLength(5);
 });
 
-test("variations of its plans are valid as well", () => {
+test("guided variations of small-world plans are valid plans", () => {
   const scenario = scenarioSchema.parse({ name: "x", story: "y", worlds: "small", strategy: "guided" });
   for (let first = 0; first < 40; first++) {
     const plan = planOf(registry, { scenario, policy: "abd" }, variedSeed(first, 0.3));
@@ -170,7 +170,7 @@ test("variations of its plans are valid as well", () => {
   }
 });
 
-test("a usual world has none of it", () => {
+test("`worlds: usual` sets no timing or threshold overrides", () => {
   const [plan] = plansOf({ worlds: "usual" });
   expect(defined(plan).timing).toBeUndefined();
   expect(defined(plan).thresholds).toBeUndefined();
@@ -181,7 +181,7 @@ const writes: Plan["operations"] = ["a", "b", "c"].map((key, index) => {
 });
 const crash: Fault = { kind: "crash", startMs: 500, endMs: 700, machine: "n3" };
 
-test("the cache uses the sizes of the plan: a page has one record, and a request names one version", async () => {
+test("the cache honours a plan's charactersPerPage, sending one record per catch-up page", async () => {
   const plan = cachePlan({ operations: writes, faults: [crash] });
   const pagesOf = async (thresholds: Plan["thresholds"]): Promise<number> => {
     const { events, outcome } = await replayCache({
@@ -201,7 +201,7 @@ test("the cache uses the sizes of the plan: a page has one record, and a request
   expect(await pagesOf({ charactersPerPage: 1 })).toBe(1);
 });
 
-test("shrinking goes back to the usual values", async () => {
+test("shrinking removes timing and threshold overrides that the failure does not need", async () => {
   const plan = cachePlan({
     policy: "naive",
     operations: [

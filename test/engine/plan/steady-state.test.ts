@@ -25,7 +25,7 @@ test.each([
   expect(Math.abs(warmOf(application, { mix }).keys.length / KEYS - share)).toBeLessThan(0.025);
 });
 
-test.each([100, 100_000])("the remaining lifetimes are spread evenly over a TTL of %i s", (seconds) => {
+test.each([100, 100_000])("warm keys have remaining TTLs spread evenly over a TTL of %i s", (seconds) => {
   const { remainingMs } = warmOf({ ttl: `${seconds}s` });
   expect(remainingMs.filter((ms) => ms < 250 * seconds).length / remainingMs.length).toBeCloseTo(0.25, 1);
 });

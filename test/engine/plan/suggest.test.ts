@@ -34,7 +34,7 @@ describe("a suggestion", () => {
   });
 });
 
-test("names are listed as a sentence lists them, as long as they fit a line", () => {
+test('alternatives and oneOf join names with commas and "or", or give a count if there are many', () => {
   expect(alternatives([])).toBe("");
   expect(alternatives(["a"])).toBe("a");
   expect(alternatives(["a", "b", "c"])).toBe("a, b or c");

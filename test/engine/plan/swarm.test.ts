@@ -26,7 +26,7 @@ const faults = kinds.map((kind) => ({
   ...(kind === "duplicate" && { share: "5%..20%" }),
 }));
 
-test("each seed leaves out some kinds, each kind is left out by some seed, and none leaves out all", () => {
+test("swarm testing disables each fault kind in some seeds, but never all kinds at once", () => {
   const drawn = plans({ faults, budget: { catchUp: "0ms" } }, 300);
   for (const { swarm, faults: drawnFaults } of drawn) {
     expect(Object.keys(swarm ?? {})).toEqual(kinds);
@@ -40,7 +40,7 @@ test("each seed leaves out some kinds, each kind is left out by some seed, and n
   }
 });
 
-test("a weakened kind keeps to the lower part of its ranges", () => {
+test("a fault kind that the swarm weakens draws from the lower part of its ranges", () => {
   for (const { swarm, faults: drawnFaults } of plans({ faults }, 300)) {
     const share = swarm?.["loss"] ?? 0;
     for (const fault of drawnFaults) {
@@ -49,7 +49,7 @@ test("a weakened kind keeps to the lower part of its ranges", () => {
   }
 });
 
-test("a kind that is on is drawn as it would be without the others", () => {
+test("a fault kind at full swarm strength is drawn as it would be on its own", () => {
   const alone = plans({ faults: faults.slice(2, 3), swarm: false }, 100);
   const among = plans({ faults }, 100);
   let compared = 0;
@@ -61,7 +61,7 @@ test("a kind that is on is drawn as it would be without the others", () => {
   expect(compared).toBeGreaterThan(20);
 });
 
-test("a swarm of one kind always has it, and `swarm: false` takes all at full strength", () => {
+test("a swarm never disables the only fault kind, and `swarm: false` enables all kinds", () => {
   for (const { swarm } of plans({ faults: faults.slice(0, 1) }, 50))
     expect(swarm?.["partition"]).toBeGreaterThan(0);
   for (const plan of plans({ faults, swarm: false }, 20)) {
@@ -70,7 +70,7 @@ test("a swarm of one kind always has it, and `swarm: false` takes all at full st
   }
 });
 
-test("detours are switched on by seed, each with a probability of its own", () => {
+test("each detour (optional slow code path) is enabled by seed, with its own probability", () => {
   const drawn = plans({}, 400).map(({ detours }) => detours ?? {});
   const on = drawn.filter((detours) => "skip-repair" in detours);
   expect(on.length).toBeGreaterThan(70);
@@ -84,7 +84,7 @@ test("detours are switched on by seed, each with a probability of its own", () =
   expect(plans({ detours: { share: "0%" } }, 20).every((plan) => plan.detours === undefined)).toBe(true);
 });
 
-test("a crash point is one that the system has", () => {
+test("drawn crash points are those that the system declares", () => {
   const points = plans({ faults: [{ kind: "crash-point" }] }, 100).flatMap((plan) =>
     plan.faults.flatMap((fault) => (fault.kind === "crash-point" ? [fault.point] : [])),
   );

@@ -41,8 +41,8 @@ function problemsOfPlan(changes: Partial<Plan>): string[] {
   return loaded.ok ? [] : loaded.problems.map(renderProblem);
 }
 
-describe("where values expire by monotonic clocks", () => {
-  test("each machine was started at a time of its own, and nothing else of a plan is another", () => {
+describe("with ttlMode relative", () => {
+  test("each machine gets its own uptime, and the rest of the plan is unchanged", () => {
     const usual = plans({ budget: { clockSkew: "1h" }, faults: [{ kind: "clock-jump" }] });
     const relative = plans({
       cluster: RELATIVE,
@@ -57,7 +57,7 @@ describe("where values expire by monotonic clocks", () => {
     }
   });
 
-  test("no clock drifts more than is promised, several faults on one machine included", () => {
+  test("total drift per machine stays within budget.clockDrift", () => {
     const fields = {
       cluster: RELATIVE,
       budget: { clockSkew: "1h", clockDrift: 700 },
@@ -74,7 +74,7 @@ describe("where values expire by monotonic clocks", () => {
     expect(absolute.some((plan) => "clockDriftPpm" in plan)).toBe(false);
   });
 
-  test("a plan is beyond its word when a rate is, and never by a wall", () => {
+  test("clocksBeyondSkew reports excess drift but ignores wall clock jumps", () => {
     const window = { startMs: 0, endMs: 1000 };
     const drift = { kind: "clock-drift" as const, machine: "n1", ppm: -30, ...window };
     const jump = { kind: "clock-jump" as const, machine: "n1", jumpMs: 1e9, isCorrected: true, ...window };
@@ -85,7 +85,7 @@ describe("where values expire by monotonic clocks", () => {
     );
   });
 
-  test("what cannot be is refused, where it is written", () => {
+  test("invalid combinations, such as a write-ahead log, are rejected with their position", () => {
     expect(problemsOf("cluster: { ttlMode: relative, durability: journal }\n")).toEqual([
       "s.yaml:3:21 cluster.ttlMode: relative times to live cannot be kept in a journal: a restarted machine cannot tell " +
         "how long it was down. Use absolute ones, or set cluster.durability to memory",

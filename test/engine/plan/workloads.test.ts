@@ -41,7 +41,7 @@ describe("the popularity of keys", () => {
   /** Five standard deviations of a share that is near p. */
   const within = (p: number): number => 5 * Math.sqrt((p * (1 - p)) / DRAWS) + 1e-12;
 
-  test.each([0, 0.3, 0.99, 1, 1.5, 2.7, 10])("by Zipf's law is that of the law, exponent %d", (exponent) => {
+  test.each([0, 0.3, 0.99, 1, 1.5, 2.7, 10])("follows Zipf's law with exponent %d", (exponent) => {
     const weights = Array.from({ length: 50 }, (_, i) => (i + 1) ** -exponent);
     const sum = weights.reduce((a, b) => a + b);
     const found = frequencies({ kind: "zipf", exponent }, 50, DRAWS);
@@ -51,7 +51,7 @@ describe("the popularity of keys", () => {
     }
   });
 
-  test("gives the hot keys their share, and the others the rest in equal parts", () => {
+  test("gives hot keys their share, and splits the rest equally among the other keys", () => {
     const found = frequencies({ kind: "hot", keys: 2, share: 0.8 }, 10, DRAWS);
     for (const [i, share] of found.entries()) {
       const wanted = i < 2 ? 0.4 : 0.025;
@@ -62,7 +62,7 @@ describe("the popularity of keys", () => {
     for (const share of all) expect(share).toBeGreaterThan(0.25);
   });
 
-  test("changes nothing but the keys", () => {
+  test("affects only the keys of a plan's operations", () => {
     const plan = (workload: string) =>
       planOf(registry, { scenario: scenarioWith(workload), policy: "abd" }, 3);
     const keyless = (workload: string) =>
@@ -76,13 +76,13 @@ describe("the popularity of keys", () => {
     ["{ popularity: { kind: zipf, exponent: -1 } }", "at least 0"],
     ["{ popularity: { kind: hot, share: 120% } }", "probability"],
     ["{ popularity: zipf }", "expected"],
-  ])("that is wrong is said: %s", (workload, part) => {
+  ])("is rejected if invalid: %s", (workload, part) => {
     expect(messageOf(workload)).toContain(part);
   });
 });
 
-describe("a workload like one that was seen", () => {
-  test("has its mix and its popularity, unless they are given", () => {
+describe("workload.like (a published Twitter workload)", () => {
+  test("supplies the mix and popularity, unless the scenario sets them", () => {
     const { workload } = scenarioWith("{ like: twitter/cluster4 }");
     expect(workload.mix).toMatchObject({ get: 93, set: 7, delete: 0, touch: 0 });
     expect(workload.popularity).toEqual({ kind: "zipf", exponent: 1.1004 });
@@ -91,7 +91,7 @@ describe("a workload like one that was seen", () => {
     expect(other.workload.popularity).toEqual({ kind: "uniform" });
   });
 
-  test("must be known", () => {
+  test("is rejected for an unknown name", () => {
     expect(messageOf("{ like: twitter/cluster5 }")).toContain("expected a cluster from twitter/cluster1");
     expect(messageOf("{ like: twiter/cluster52 }")).toContain('did you mean "twitter/cluster52"?');
     expect(messageOf("{ like: __proto__ }")).toContain("expected a cluster");
@@ -99,10 +99,10 @@ describe("a workload like one that was seen", () => {
   });
 });
 
-describe("clients that think", () => {
+describe("clients with a think time", () => {
   const workload = "{ clients: 3, operations: 20, think: 5ms..10ms }";
 
-  test("act so long after their answers, one operation at a time", async () => {
+  test("wait the think time after each response before their next operation", async () => {
     const scenario = scenarioWith(workload);
     const outcome = await run(planOf(registry, { scenario, policy: "abd" }, 1), {
       system: cacheSystem,
@@ -127,7 +127,7 @@ describe("clients that think", () => {
     expect(Math.min(...record.history.map(({ callUs }) => callUs))).toBe(2_000_000);
   });
 
-  test("have no rounds, and have to be done in time", () => {
+  test("are rejected together with gap, or if they cannot finish in time", () => {
     expect(messageOf("{ think: 5ms, gap: 10ms }")).toContain("and gap (fixed rounds) cannot be combined");
     expect(messageOf("{ operations: 1000, think: 1s }")).toContain(
       "lower think, or the number of operations",

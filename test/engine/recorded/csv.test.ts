@@ -19,8 +19,8 @@ const anyField = fc.oneof(
   fc.string({ unit: fc.constantFrom('"', ",", ";", "\n", "\r", "a", " ", "ü", "😀"), maxLength: 8 }),
 );
 
-describe("a reader of CSV", () => {
-  test("gives back what was written, in pieces of any length", () => {
+describe("the CSV reader", () => {
+  test("returns the written records for any split into chunks", () => {
     const quoted = (field: string): string => `"${field.replaceAll('"', '""')}"`;
     fc.assert(
       fc.property(
@@ -55,7 +55,7 @@ describe("a reader of CSV", () => {
     );
   });
 
-  test("counts lines as an editor does, also within quotes", () => {
+  test("counts line numbers correctly across quoted line breaks and empty lines", () => {
     const records = recordsOf(['a,b\r\n"1\r\n2",3\n\n\n4,5\r6,7']);
     expect(records.map(({ line, fields }) => [line, ...fields])).toEqual([
       [1, "a", "b"],
@@ -69,7 +69,7 @@ describe("a reader of CSV", () => {
     expect(fieldsOf('\uFEFFa,b\n\n,\n""\n')).toEqual([["a", "b"], ["", ""], [""]]);
   });
 
-  test("goes on behind a line that is wrong, and says what is", () => {
+  test("reports a malformed record and continues with the next line", () => {
     const records = recordsOf(['a\n"b"c,d\ne\n"f']);
     expect(records).toEqual([
       { line: 1, fields: ["a"], problem: null },
@@ -79,7 +79,7 @@ describe("a reader of CSV", () => {
     ]);
   });
 
-  test("looks for the end of a record that is given up in whatever pieces it comes", () => {
+  test("resumes after a malformed record at the same line for any chunk size", () => {
     const text = 'a\r\n"b"c,"d\r\ne\r"f"g\nh';
     for (const size of [1, 2, 3, 5, text.length]) {
       const pieces = Array.from({ length: Math.ceil(text.length / size) }, (_, i) =>
@@ -96,7 +96,7 @@ describe("a reader of CSV", () => {
     }
   });
 
-  test("gives up a record without an end, at the end of its line", () => {
+  test("skips a record longer than 65,536 characters and continues with the next line", () => {
     const records = recordsOf(['a\n"', "x".repeat(70_000), "\nb\n"]);
     expect(records).toEqual([
       { line: 1, fields: ["a"], problem: null },

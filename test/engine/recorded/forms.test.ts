@@ -36,7 +36,7 @@ const DATA = ["1000.5,get,user:5", "1001.5,set,user:8", "1004.5,get,user:5"];
 const CLEAN = ["time,op,key", ...DATA].join("\n");
 const SEMICOLONS = CLEAN.replaceAll(",", ";").replaceAll(".5", ",5");
 
-describe("a recorded trace is read the same", () => {
+describe("a CSV trace is read correctly", () => {
   test.each([
     ["as programs write it", CLEAN],
     ["with semicolons and decimal commas, as Excel saves it in most of Europe", SEMICOLONS],
@@ -65,14 +65,14 @@ describe("a recorded trace is read the same", () => {
     ["with semicolons and decimal commas", DATA.join("\n").replaceAll(",", ";").replaceAll(".5", ",5")],
     ["with names that nobody asked for", CLEAN],
     ["with a title and names", `Requests,,\n${CLEAN}`],
-  ])("by the numbers of its columns, %s", (_, text) => {
+  ])("with columns selected by number, %s", (_, text) => {
     expect(read(text, BY_NUMBER)).toEqual(ROWS);
   });
 
   test.each([
     ["the month", (row: number) => `03/${row < 38 ? 12 : 13}/2024 10:${10 + row}`],
     ["the decimal comma", (row: number) => (row < 38 ? `${row}` : `${row},5`)],
-  ])("when only a few rows show %s", (_, timeOf) => {
+  ])("when only its last rows reveal %s", (_, timeOf) => {
     const rows = Array.from({ length: 40 }, (_row, row) => `${timeOf(row)};get;k${row}`);
     expect(read(["time;op;key", ...rows].join("\n"), BY_NAME).slice(39)).toEqual(["1.000 get k39"]);
   });
@@ -80,20 +80,20 @@ describe("a recorded trace is read the same", () => {
   test.each([
     ["dates", CLEAN.replaceAll(/100(\d)\.5/g, "2024-03-01 10:15:0$1")],
     ["decimal commas", SEMICOLONS],
-  ])("by the numbers of columns whose names stand above %s", (_, text) => {
+  ])("with columns selected by number, with or without a header above %s", (_, text) => {
     const keys = ["- - user:5", "- - user:8", "- - user:5"];
     expect(read(text, { columns: { key: 3 } })).toEqual(keys);
     expect(read(text.slice(text.indexOf("\n") + 1), { columns: { key: 3 } })).toEqual(keys);
   });
 
-  test("when the month shows only further on", () => {
+  test("when only a later date reveals the month-first format", () => {
     const times = ["03/12/2024 23:59:58", "03/12/2024 23:59:59", "", "", "03/13/2024 00:00:02"];
     const text = CLEAN.replaceAll(/100(\d)\.5/g, (_time, digit: string) => times[Number(digit)] ?? "");
     expect(read(text, BY_NAME)).toEqual(ROWS);
   });
 });
 
-describe("a recorded trace is refused with the way out", () => {
+describe("a CSV trace is rejected with a hint", () => {
   const days = CLEAN.replaceAll(/100(\d)\.5/g, "0$1/02/2024")
     .replace("00/02", "01/02")
     .replace("01/02/2024,set", "02/02/2024,set");
@@ -106,7 +106,7 @@ describe("a recorded trace is refused with the way out", () => {
     expect(read(days, { ...BY_NAME, dates: "month-first" })[1]).toBe("0.341 set user:8");
   });
 
-  test("when a point may stand before decimals or thousands", () => {
+  test("when a point may be a decimal or a thousands separator", () => {
     const text = "time;op;key\n1;get;a\n1.500;get;b\n3.000;get;c";
     expect(problemOf(text, BY_NAME)).toBe(
       'r.csv:3: "1.500" may use its last separator for decimals or for thousands: say decimal: "." or decimal: "," in the trace',
@@ -115,7 +115,7 @@ describe("a recorded trace is refused with the way out", () => {
     expect(read(text, { ...BY_NAME, decimal: "," })[1]).toBe("0.500 get b");
   });
 
-  test("when whole lines may be keys", () => {
+  test("when its delimiter cannot be detected", () => {
     const text = "7;user:5\n8;user:6";
     expect(problemOf(text, { columns: { key: 1 } })).toBe(
       'r.csv:1: cannot detect the delimiter of "7;user:5": say delimiter: ";" or "," in the trace',
@@ -124,7 +124,7 @@ describe("a recorded trace is refused with the way out", () => {
     expect(read(text, { columns: { key: 1 }, delimiter: "," })).toEqual(["- - 7;user:5", "- - 8;user:6"]);
   });
 
-  test("when a spreadsheet shows signs in place of times that are too wide", () => {
+  test("when a spreadsheet has replaced its times with ########", () => {
     const hidden = "time,op,key\n########,get,a\n########,set,b\n";
     expect(problemOf(hidden, BY_NAME)).toMatch(
       /r\.csv:2: a spreadsheet has put ######## in place of the time: widen/,
@@ -140,21 +140,21 @@ describe("a recorded trace is refused with the way out", () => {
     expect(problemOf(keys, BY_NAME)).toMatch(/^r\.csv:2: "1\.23457E\+17" is a number that a spreadsheet/);
   });
 
-  test("when two columns have the name", () => {
+  test("when two columns have the selected name", () => {
     expect(problemOf(CLEAN.replace("op,", "key,"), { columns: { key: "key" } })).toBe(
       'r.csv:1: two columns are called "key": give its number, from 1',
     );
   });
 });
 
-test("times that are all the same are told, since all clients then act at once", () => {
+test("a CSV trace whose times are all equal gets a warning", () => {
   const [, , , remark] = read(CLEAN.replaceAll(/100\d\.5/g, "7"), BY_NAME);
   expect(remark).toBe(
     "r.csv: all times are 7, so that clients act all at once: take out columns.time, or read more rows",
   );
 });
 
-describe("the text of a time", () => {
+describe("parsing times and numbers in a trace", () => {
   test.each([
     ["2024-03-01T10:15:03.123Z", "2024-03-01T10:15:03.123Z"],
     ["2024-03-01 10:15:03,123", "2024-03-01T10:15:03.123Z"],
@@ -168,12 +168,12 @@ describe("the text of a time", () => {
     ["2024-03-01 10:15:03.5+02", "2024-03-01T08:15:03.500Z"],
     ["1:15:03 PM", "1970-01-01T13:15:03.000Z"],
     ["1900-03-01", "1900-03-01T00:00:00.000Z"],
-  ])("%s is a date", (text, iso) => {
+  ])("dateOf parses %s", (text, iso) => {
     expect(new Date(dateOf(text, "day-first") * 1000).toISOString()).toBe(iso);
   });
 
   test.each([["user:5"], ["17"], ["12.5"], [""], ["2024-13-01"], ["2024-01-01 10:75"]])(
-    "%s is no date",
+    "dateOf returns NaN for %s",
     (text) => {
       expect(dateOf(text, "day-first")).toBeNaN();
     },
@@ -188,7 +188,7 @@ describe("the text of a time", () => {
     ["0.998", 0.998, Number.NaN],
     ["1.7E+09", 1.7e9, Number.NaN],
     ["", Number.NaN, Number.NaN],
-  ])("%s has a value with decimal points, and one with decimal commas", (text, point, comma) => {
+  ])("numberOf reads %s according to the decimal separator", (text, point, comma) => {
     expect([numberOf(text, "."), numberOf(text, ",")]).toEqual([point, comma]);
   });
 });

@@ -43,8 +43,8 @@ async function planAfter(workload: string, seed: number): Promise<Plan> {
   return planOf(registry, { scenario, policy: "abd" }, seed);
 }
 
-describe("clients that act after a recorded trace", () => {
-  test("do its rows one after the other, in turn", async () => {
+describe("clients that replay a recorded trace", () => {
+  test("execute consecutive rows, assigned round-robin", async () => {
     const { operations, clients } = await planAfter(FOUR_BY_FIVE, 3);
     const own = operations.filter(({ client }) => !client.startsWith("audit"));
     expect(own).toHaveLength(20);
@@ -66,7 +66,7 @@ describe("clients that act after a recorded trace", () => {
     expect(audited).toEqual([...new Set(own.map(({ key }) => key))]);
   });
 
-  test("take another stretch for another seed, the same one for the same", async () => {
+  test("replay the same rows for the same seed, and other rows for other seeds", async () => {
     const keysOf = async (seed: number) =>
       (await planAfter(FOUR_BY_FIVE, seed)).operations.map(({ key, f }) => f + key);
     expect(await keysOf(1)).toEqual(await keysOf(1));
@@ -74,7 +74,7 @@ describe("clients that act after a recorded trace", () => {
     expect(new Set(all.map(String)).size).toBeGreaterThan(2);
   });
 
-  test("act in rounds, and by the mix, where the trace says neither when nor what", async () => {
+  test("use drawn times and the mix if the trace has no time or operation column", async () => {
     const workload =
       "{ clients: 4, operations: 5, mix: { set: 1 }, trace: { file: good.csv, header: true, columns: { key: 3 } } }";
     const { operations } = await planAfter(workload, 1);
@@ -90,13 +90,13 @@ describe("clients that act after a recorded trace", () => {
     expect([Math.min(...times), Math.max(...times)]).toEqual([2000, 12_500]);
   });
 
-  test("break nothing of a sound policy", async () => {
+  test("cause no violation under a correct policy", async () => {
     const plan = await planAfter(FOUR_BY_FIVE, 5);
     const { violations } = await run(plan, optionsFor(registry, plan));
     expect(violations).toEqual([]);
   });
 
-  test("need no trace for a plan that was drawn, and one for drawing", async () => {
+  test("cannot be planned before the trace file has been read", async () => {
     expect(() => planOf(registry, { scenario: loaded(FOUR_BY_FIVE), policy: "abd" }, 1)).toThrow(
       "good.csv has not been read",
     );
@@ -117,7 +117,7 @@ describe("the file of a recorded trace", () => {
     return (error as Error).message.replaceAll(`${folder}/`, "");
   };
 
-  test("may be packed, have other names for operations, and other delimiters", async () => {
+  test("may be gzipped, and use custom operation names and delimiters", async () => {
     const file = write("packed.csv.gz", gzipSync("2a|k1|5\n28|k2|6\n28|k1|6\n"));
     const trace = `{ file: ${file}, delimiter: "|", columns: { time: 3, operation: 1, key: 2 }, operations: { "28": get, 2A: set } }`;
     const { scenario, remarks } = await complete(`{ clients: 1, operations: 3, trace: ${trace} }`);
@@ -131,12 +131,12 @@ describe("the file of a recorded trace", () => {
     });
   });
 
-  test("is read as far as it is needed", async () => {
+  test("is read only up to the rows limit", async () => {
     const { scenario } = await complete(withFile("good.csv", ", rows: 7"));
     expect(scenario.workload.trace?.recording?.count).toBe(7);
   });
 
-  test("may have some rows that say nothing: they are counted, and the first are shown", async () => {
+  test("may have some invalid rows, which are skipped, counted and shown", async () => {
     const wrong = ["x,get,k", "2000,got,k", "2000,get,", "5,get,k", "2000,get"];
     const file = write("some.csv", ["time,op,key", ...rows, ...wrong].join("\n"));
     const { remarks } = await complete(withFile(file));
@@ -147,7 +147,7 @@ describe("the file of a recorded trace", () => {
     ]);
   });
 
-  test("is refused with its lines when it has other columns, or none", async () => {
+  test("is rejected for an unknown column, too few usable rows or a touch without a TTL", async () => {
     expect(
       await problemOf(`{ clients: 1, operations: 2, trace: { file: good.csv, columns: { key: kex } } }`),
     ).toBe('good.csv:1: expected one of the columns time, op or key, got "kex"; did you mean "key"?');
@@ -167,7 +167,7 @@ describe("the file of a recorded trace", () => {
     );
   });
 
-  test("is refused as soon as no further row could help", async () => {
+  test("is rejected early once too many rows are unusable", async () => {
     const file = write("junk.csv", ["time,op,key", ...rows, "x,y,z\n".repeat(1000)].join("\n"));
     const problem = await problemOf(withFile(file, ", rows: 290"));
     // Ninety rows are wanted besides the two hundred: 33 wrong ones are more than a tenth of 290 and 33.
@@ -176,7 +176,7 @@ describe("the file of a recorded trace", () => {
     );
   });
 
-  test("that is not there, no file, damaged or cut off, is told as such", async () => {
+  test("is reported if it is missing, a directory, truncated or not UTF-8", async () => {
     expect(await problemOf(withFile("god.csv"))).toMatch(
       /^god\.csv: no such file: expected a recorded trace; did you mean/,
     );
@@ -199,7 +199,7 @@ describe("the file of a recorded trace", () => {
     );
   });
 
-  test("must fit what else the workload says", () => {
+  test("has its options validated against the rest of the workload", () => {
     const problemsOf = (workload: string): string => {
       try {
         loaded(workload);

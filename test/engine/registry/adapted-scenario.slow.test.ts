@@ -54,11 +54,11 @@ describe("a shipped scenario under a user's system", () => {
   test.each([
     ["any-order", ["linearizable", "no-unhandled-rejection", "nothing is lost"]],
     ["half-forgotten", ["operations-end", "no-unhandled-rejection"]],
-  ])("%s checks what its faults allow", (name, checked) => {
+  ])("%s checks only the invariants that can hold under its faults", (name, checked) => {
     expect(planOf(registry, { scenario: shipped(name), policy }, 1).invariants).toEqual(checked);
   });
 
-  test("has little weight if it has no fault", () => {
+  test("gets a weight of 0.1 if it has no fault", () => {
     const system = registry.systems.at(-1)!;
     const weights = ["edges", "small-worlds", "bridge"].map(
       (name) => adaptedScenario(shipped(name), system).weight,
@@ -66,7 +66,7 @@ describe("a shipped scenario under a user's system", () => {
     expect(weights).toEqual([0.1, 1, 1]);
   });
 
-  test("says once what it leaves out, and nothing for the cache", () => {
+  test("reports once the invariants and faults it omits, and nothing for the built-in cache", () => {
     const scenarios = ["writers-behind", "background-process-killed", "writers-behind"].map(shipped);
     const remarksUnder = (tested: string): string[] =>
       adaptationRemarks(
@@ -80,7 +80,7 @@ describe("a shipped scenario under a user's system", () => {
     expect(remarksUnder("abd")).toEqual([]);
   });
 
-  test("is the same campaign as before it belonged to a set", () => {
+  test("has a campaign identity that does not depend on its tags", () => {
     const { isShipped: _, ...calm } = shipped("calm");
     const identityOf = (scenario: Scenario) => identify([{ scenario, policy }], null, false);
     expect(identityOf(shipped("calm"))).toEqual(identityOf({ ...calm, tags: ["calm"] }));
@@ -91,7 +91,7 @@ describe("a user's own scenario", () => {
   const naming = (invariant: string) => () =>
     scenarioOf({ name: "x", story: "y", invariants: [invariant] }, registryOf(), policy);
 
-  test("may name an invariant of the system, and no other", () => {
+  test("may name the system's invariants, but not unknown or cache-only ones", () => {
     expect(naming("nothing is lost")).not.toThrow();
     expect(naming("linearisable")).toThrow(/did you mean "linearizable"/);
     expect(naming("no-contradiction")).toThrow(/got "no-contradiction"/);
@@ -99,7 +99,7 @@ describe("a user's own scenario", () => {
 });
 
 test.each([[[]], [["disk-loss"]], [["bit-rot"]], [["disk-loss", "bit-rot"]]] as const)(
-  "a system that survives %j loses synced data in no other way, and crashes as often",
+  "a system that survives %j gets only those kinds of data loss, and keeps both faults",
   (survives) => {
     const scenario = scenarioSchema.parse({
       name: "x",
@@ -117,7 +117,7 @@ test.each([[[]], [["disk-loss"]], [["bit-rot"]], [["disk-loss", "bit-rot"]]] as 
   },
 );
 
-test("an operation's deadline is a whole number of milliseconds, as the clock needs it", async () => {
+test("a user's system receives deadlines in whole milliseconds", async () => {
   const deadlines = new Set<number>();
   const registry = registryOf({
     start: () => ({
@@ -133,7 +133,7 @@ test("an operation's deadline is a whole number of milliseconds, as the clock ne
   expect([...deadlines].filter((deadline) => !Number.isInteger(deadline))).toEqual([]);
 });
 
-describe("the sound counter", () => {
+describe("the correct example counter", () => {
   const pathOf = (path: string): string => fileURLToPath(new URL(path, import.meta.url));
   const sound = `${subjectPath(pathOf("../../../examples/counter.ts"), process.cwd())}#sound`;
 
@@ -153,7 +153,7 @@ describe("the sound counter", () => {
     expect(await brokenBy("empty-disk", true)).toEqual([]);
   });
 
-  test("answers within a deadline that is shorter than a retry", async () => {
+  test("responds within a deadline that is shorter than its retry interval", async () => {
     expect(await brokenBy("short-deadline", true)).toEqual([]);
   });
 

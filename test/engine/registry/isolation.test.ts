@@ -40,7 +40,7 @@ describe("transactions as operations of a system", () => {
     expect(await anomaliesOf("serializable")).toEqual(new Set());
   });
 
-  test("are named in the explanation of a cycle, edge by edge", async () => {
+  test("appear by id in the explanation of each edge of a cycle", async () => {
     const [violation] = await violationsOf("unchecked", 1);
     const [first, second] = violation?.operations.map(({ id }) => id) ?? [];
     expect(violation).toMatchObject({ invariant: "serializable", key: null });
@@ -59,7 +59,7 @@ describe("a system of transactions", () => {
   };
   const bind = (parts: object) => () => bindSystem("a.ts", { system: { ...own, ...parts } });
 
-  test("promises its own level in each variant, and is measured by those of the others", () => {
+  test("guarantees each variant's own isolation level", () => {
     const { policies } = bind({
       isolation: "SERIALIZABLE",
       variants: { strict: { summary: "a" }, loose: { summary: "b", isolation: "RC" } },
@@ -70,7 +70,7 @@ describe("a system of transactions", () => {
     ]);
   });
 
-  test("is refused with a level that there is not, with a model, and with keys of its operations", () => {
+  test("is rejected with an unknown isolation level, a model or isKeyed", () => {
     expect(bind({ isolation: "serialisble" })).toThrow(
       /^a\.ts: system\.isolation: expected an isolation level .*"serialisble"; did you mean "serializable"\?$/,
     );

@@ -11,7 +11,7 @@ test.each([
   ["drifting-clocks", { supports: { clockFaults: false } }, "supports.clockFaults is false"],
   ["power-loss", { durability: ["memory"] }, 'durability lacks "journal"'],
 ] as const)(
-  "%s is skipped for a policy that declares %j, unless it is the user's file",
+  "the shipped scenario %s is skipped for a policy that declares %j, but a user's copy is not",
   (name, policy, reason) => {
     const scenario = shipped(name);
     expect(skipReason(scenario, policy)).toBe(reason);
@@ -29,7 +29,7 @@ test("protocol-crashes drops only the disk loss for a policy that needs its disk
   expect(skipReason(scenario, policy)).toBeNull();
 });
 
-test("a retry timer fires 5,000 times in the 660 hours of over-days", () => {
+test("the 660-hour scenario over-days scales retryMs so that the timer fires 5,000 times", () => {
   expect(scenarioForPolicy(shipped("over-days"), {}).timing).toMatchObject({ retryMs: 475_200 });
 });
 

@@ -42,7 +42,7 @@ async function violationsOf(policy: string, seed: number, scenario = calm) {
   return (await run(plan, optionsFor(extended, plan))).violations;
 }
 
-describe("a system that says when a machine has recovered", () => {
+describe("a system that reports when a machine has recovered", () => {
   const scenario = scenarioSchema.parse({
     name: "x",
     story: "y",
@@ -62,28 +62,28 @@ describe("a system that says when a machine has recovered", () => {
     return (await run(plan, optionsFor(extended, plan))).statistics.crashCount;
   };
 
-  test("meets as many crashes as it can survive", async () => {
+  test("gets all its crashes if it recovers, and no further ones if it does not", async () => {
     expect(await crashesOf("recovers.ts", true)).toBe(4);
     expect(await crashesOf("never-recovers.ts", false)).toBe(0);
   });
 });
 
-describe("the system that init writes", () => {
+describe("the system template that init writes", () => {
   const file = fileOf("mine.ts", SOUND);
 
-  test("has the user's name in its commands", () => {
+  test("uses the chosen name in its example commands", () => {
     expect(exampleSkeleton("system", "mine")).toContain("--system ./mine.ts");
     expect(exampleSkeleton("system", "mine")).not.toContain("my-system");
   });
 
-  test("is right when nothing goes wrong, and forgets when a machine does", async () => {
+  test("passes without faults, and violates linearizability under crashes", async () => {
     for (let seed = 1; seed <= 5; seed++) expect(await violationsOf(file, seed)).toEqual([]);
     const [violation] = await violationsOf(file, 1, loadedScenario("crash-restart"));
     expect(violation?.invariant).toBe("linearizable");
     expect(violation?.operations.map(({ kind }) => kind)).toContain("call");
   });
 
-  test("is measured in a study, as far as what is measured of a cache says something of it", async () => {
+  test("gets a message count in a study, and null for cache-specific measures", async () => {
     const measures = ["messages", "stale-hits", "lost-writes", "broken-keys", "expired-keys", "convergence"];
     const task = { kind: "cell", scenario: calm, policy: file, firstSeed: 1, lastSeed: 2, measures } as const;
     const { runs } = await runCell(task, await load(file));
@@ -100,7 +100,7 @@ describe("the system that init writes", () => {
     expect(values.slice(1)).toEqual([null, null, null, null, null]);
   });
 
-  test("has plans that name it, and that load again as they were written", async () => {
+  test("has plans that name its file and survive saving and loading", async () => {
     const extended = await load(file);
     const plan = planOf(extended, { scenario: calm, policy: file }, 1);
     expect(plan.system).toBe(file);
@@ -110,7 +110,7 @@ describe("the system that init writes", () => {
     expect(JSON.stringify(other)).toContain(`expected ${file} or a variant of it`);
   });
 
-  test("has operations that do not change when a kind is added that no seed chooses", async () => {
+  test("keeps its drawn operations when an operation with weight 0 is added", async () => {
     const more = fileOf("more.ts", SOUND.replace("operations: {", "operations: {\n    get: { weight: 0 },"));
     const operationsOf = async (policy: string) =>
       planOf(await load(policy), { scenario: calm, policy }, 3).operations.map(({ id, atMs, key }) => ({
@@ -121,19 +121,19 @@ describe("the system that init writes", () => {
     expect(await operationsOf(more)).toEqual(await operationsOf(file));
   });
 
-  test("is watched as all code in a run is", async () => {
+  test("fails the run if it calls Date.now", async () => {
     const clock = fileOf("clock.ts", SOUND.replace("const id = ++asked;", "const id = Date.now();"));
     await expect(violationsOf(clock, 1)).rejects.toThrow(/Date\.now was used .*clock\.ts:\d+/);
   });
 });
 
-describe("the counters among the examples", () => {
+describe("the example counter", () => {
   const path = "./examples/counter.ts";
   const read = readScenario("examples/counter.yaml", known);
   if (!read.ok) throw new Error(JSON.stringify(read.problems));
   const scenario = read.value;
 
-  test("are what the scenario names, and are sound for the seeds that find the mistakes of the variants", async () => {
+  test("passes as variant sound on the seeds where forgetful and hasty fail", async () => {
     expect(scenario.policies).toEqual(["sound", "forgetful", "hasty"].map((variant) => `${path}#${variant}`));
     for (const [variant, seed] of [
       ["forgetful", 5],
@@ -147,13 +147,13 @@ describe("the counters among the examples", () => {
   });
 });
 
-describe("the counters in the cache among the examples", () => {
+describe("the example counters built on the cache", () => {
   const path = "./examples/cache-counter.ts";
   const read = readScenario("examples/cache-counter.yaml", known);
   if (!read.ok) throw new Error(JSON.stringify(read.problems));
   const scenario = read.value;
 
-  test("lose no addition and count none twice, unless they are read and set in two steps", async () => {
+  test("are linearizable with increment, but not with get followed by set", async () => {
     const [sound = "", ...others] = scenario.policies ?? [];
     expect([sound, ...others]).toEqual(
       ["increment", "compare-and-set", "get-and-set"].map((variant) => `${path}#${variant}`),
@@ -166,7 +166,7 @@ describe("the counters in the cache among the examples", () => {
   });
 });
 
-describe("the lock in the cache among the examples", () => {
+describe("the example lock built on the cache", () => {
   const path = "./examples/cache-lock.ts";
   const read = readScenario("examples/cache-lock.yaml", known);
   if (!read.ok) throw new Error(JSON.stringify(read.problems));
@@ -178,13 +178,13 @@ describe("the lock in the cache among the examples", () => {
     expect(await violationsOf(`${path}#lock`, seed, scenario)).toEqual([]);
   });
 
-  test("has two where it is a value that expires", async () => {
+  test("has two holders in the variant that uses an expiring value", async () => {
     const broken = await violationsOf(`${path}#set-if-none`, 2, scenario);
     expect(broken.map(({ invariant }) => invariant)).toContain("linearizable");
   });
 });
 
-describe("a system that misbehaves in a run is a violation that says so", () => {
+describe("a user's system gets a descriptive violation", () => {
   const ANSWER = "const owner =";
   const broken = async (name: string, statement: string) =>
     violationsOf(fileOf(name, SOUND.replace(ANSWER, `${statement}\n      ${ANSWER}`)), 1);
@@ -196,7 +196,7 @@ describe("a system that misbehaves in a run is a violation that says so", () => 
     expect(JSON.stringify(all)).toContain("an operation threw TypeError: no luck");
   });
 
-  test("when it answers nonsense", async () => {
+  test("when perform returns a malformed result", async () => {
     const nothing = await broken("nothing.ts", "if (asked >= 0) return undefined as never;");
     expect(JSON.stringify(nothing)).toMatch(/perform answered .*read.* with something else: expected/);
     const infinite = await broken(
@@ -206,13 +206,13 @@ describe("a system that misbehaves in a run is a violation that says so", () => 
     expect(JSON.stringify(infinite)).toContain("output: expected JSON data, got Infinity");
   });
 
-  test("when it never answers", async () => {
+  test("when perform never resolves", async () => {
     const violations = await broken("silent.ts", "if (asked >= 0) return new Promise(() => undefined);");
     expect(violations[0]?.invariant).toBe("operations-end");
     expect(violations[0]?.summary).toContain("without an answer");
   });
 
-  test("when it starts nothing", async () => {
+  test("when start does not return a node", async () => {
     const file = fileOf(
       "start.ts",
       SOUND.replace("  return {\n    async perform", "  return [] as never;\n  return {\n    async perform"),
@@ -221,7 +221,7 @@ describe("a system that misbehaves in a run is a violation that says so", () => 
   });
 });
 
-describe("a system file that cannot be used", () => {
+describe("an invalid system file", () => {
   const edited = (from: string, to: string): string => {
     expect(SOUND).toContain(from);
     return SOUND.replace(from, to);
@@ -262,7 +262,7 @@ describe("a system file that cannot be used", () => {
       "export const system = {};\nthrow new Error('no luck');\n",
       /fails\.mjs(:2:7)?: it threw Error while it was loaded: no luck$/,
     ],
-  ])("%s is told in one line", async (name, text, expected) => {
+  ])("is reported in one line: %s", async (name, text, expected) => {
     const file = fileOf(name, text);
     const problem = await load(name === "promise.ts" ? `${file}#a` : file).then(
       () => "it was taken",
@@ -272,7 +272,7 @@ describe("a system file that cannot be used", () => {
     expect(problem).toMatch(/^PolicyFileError: [^\n]*$/);
   });
 
-  test("is told when it does not exist, or has no such variant", async () => {
+  test("is reported if it does not exist, or the variant is unknown or missing", async () => {
     await expect(load("./reports/none.ts#a")).rejects.toThrow("./reports/none.ts: there is no such file");
     await expect(load("./examples/counter.ts#sond")).rejects.toThrow(/expected one of .*did you mean/);
     await expect(load("./examples/counter.ts")).rejects.toThrow("it has variants: choose one of");
@@ -280,7 +280,7 @@ describe("a system file that cannot be used", () => {
   });
 });
 
-test("the page on extending shows what the example breaks", async () => {
+test("the violation shown in extending.md matches a real run of the example counter", async () => {
   const page = readFileSync(join(root, "docs/simulator/extending.md"), "utf8");
   const [, variant = "", invariant, seed, summary = ""] =
     /^counter, (\S+): (\S+) {2}4 of 60 seeds, such as (\d+)\n {2}(.+)$/m.exec(page) ?? [];

@@ -89,13 +89,13 @@ async function verified(plan: Plan, original: VerifyOptions["original"] = null):
   return (await verify({ kind: "verify", plan, others: [], runsMax: 12, original }, registry)).verification;
 }
 
-describe("a regression of an earlier version", () => {
+describe("a regression plan saved for older code", () => {
   test.each([
     ["slowReads", "breaks linearizable again", "still-fails"],
     ["slowWrites", "no longer tests anything: the fault power-cut never met its step", "still-fails"],
     ["stuckReads", "no longer tests anything: the operation c2#1 (get)", "not-tested"],
     ["fixed", "keeps linearizable, as expected", "repaired"],
-  ] as const)("under %s: %s", async (name, summary, verdict) => {
+  ] as const)('under the changed policy %s reports "%s"', async (name, summary, verdict) => {
     const plan = { ...old, policy: policies[name] };
     expect((await replayRegression(plan, registry)).summary).toContain(summary);
     expect(await verified(plan)).toMatchObject({ verdict });
@@ -104,14 +104,14 @@ describe("a regression of an earlier version", () => {
   test.each<[string, Fault[]]>([
     ["never met its step", [powerCut, { ...powerCut, number: 9 }]],
     ['c1#1 (set) ended with "crashed"', [timedCrash]],
-  ])("is not tested if: %s", async (gap, faults) => {
+  ])("does not pass if it has the coverage gap: %s", async (gap, faults) => {
     const result = await replayRegression({ ...old, policy: policies.fixed, faults }, registry);
     expect(result).toMatchObject({ isAsExpected: false, gaps: [expect.stringContaining(gap)] });
   });
 });
 
 test.each([powerCut, timedCrash])(
-  "a shrunk plan with the fault $kind follows slower code, even without variations",
+  "a shrunk plan with the fault $kind still finds the bug after the code gets slower",
   async (fault) => {
     const shrunk = await shrink({ ...old, faults: [fault] }, { registry });
     if (shrunk.kind !== "shrunk") throw new Error(shrunk.kind);
@@ -136,7 +136,7 @@ test("a variation finds the bug that the saved schedule misses", async () => {
   );
 });
 
-test("verify runs as many variations as it is given, and then the scenario", async () => {
+test("verify runs the saved plan, then the requested variations, then seeds of the scenario", async () => {
   const file = join(folder, "lost.yaml");
   const faults = [
     { kind: "aimed", target: "result", effect: "power-cut", each: "1ms", at: "0s", lasts: "1s" },
@@ -159,7 +159,7 @@ test("verify runs as many variations as it is given, and then the scenario", asy
 });
 
 test.each(["protocol-laggards", "protocol-terms-members", "protocol-crashes"])(
-  "the variations of %s are valid plans with all their time to recover",
+  "variations of %s are valid plans that keep the full recovery time",
   async (name) => {
     const { job } = await loadJob(`scenarios/${name}.yaml`, { policy: "multi-paxos" }, process);
     const plan = planOf(registry, job, 1);
@@ -171,14 +171,14 @@ test.each(["protocol-laggards", "protocol-terms-members", "protocol-crashes"])(
   },
 );
 
-test("verify does not say repaired if it cannot search the scenario", async () => {
+test("verify reports not-tested, not repaired, if the scenario cannot be loaded", async () => {
   expect(await verified({ ...old, policy: policies.fixed }, "its file is gone")).toMatchObject({
     verdict: "not-tested",
     reason: expect.stringContaining("its file is gone"),
   });
 });
 
-test("some variations of a term force its election, or wait for more responses", () => {
+test("some variations of a leader-term fault cut off the leader, or wait for more responses", () => {
   const term: Fault = {
     kind: "term",
     startMs: 0,

@@ -34,24 +34,27 @@ function typeOf({ data }: TraceEvent): unknown {
   return (data as { readonly message?: { readonly type?: unknown } }).message?.type;
 }
 
-test.each([1, 2, 3])("a machine crashes right after it has confirmed for the %d. time", async (number) => {
-  const events = await eventsWith(crashOf("n2", { sends: ["store-reply"], number }));
-  const crash = events.findIndex(({ kind, machine }) => kind === "machine.crash" && machine === "n2");
-  const confirmed = events
-    .slice(0, crash)
-    .filter(
-      (event) => event.kind === "net.send" && event.machine === "n2" && typeOf(event) === "store-reply",
+test.each([1, 2, 3])(
+  "a crash triggered by a message occurs right after store-reply number %d is sent",
+  async (number) => {
+    const events = await eventsWith(crashOf("n2", { sends: ["store-reply"], number }));
+    const crash = events.findIndex(({ kind, machine }) => kind === "machine.crash" && machine === "n2");
+    const confirmed = events
+      .slice(0, crash)
+      .filter(
+        (event) => event.kind === "net.send" && event.machine === "n2" && typeOf(event) === "store-reply",
+      );
+    expect(confirmed).toHaveLength(number);
+    expect(events[crash]?.timeUs).toBe(defined(confirmed.at(-1)).timeUs);
+    // Its confirmation is on its way and arrives.
+    const arrived = events.filter((event) => event.kind === "net.deliver" && typeOf(event) === "store-reply");
+    expect(arrived.some(({ data, timeUs }) => (data as { from: string }).from === "n2" && timeUs > 0)).toBe(
+      true,
     );
-  expect(confirmed).toHaveLength(number);
-  expect(events[crash]?.timeUs).toBe(defined(confirmed.at(-1)).timeUs);
-  // Its confirmation is on its way and arrives.
-  const arrived = events.filter((event) => event.kind === "net.deliver" && typeOf(event) === "store-reply");
-  expect(arrived.some(({ data, timeUs }) => (data as { from: string }).from === "n2" && timeUs > 0)).toBe(
-    true,
-  );
-});
+  },
+);
 
-test("it restarts when the fault has lasted, and the trace says which step set it off", async () => {
+test("a triggered crash restarts the machine after lastsMs, and the trace links it to its trigger", async () => {
   const fault = crashOf("n2", { receives: ["store"], lastsMs: 250 });
   const events = await eventsWith(fault);
   const start = events.find(({ kind }) => kind === "fault.start");
@@ -63,12 +66,12 @@ test("it restarts when the fault has lasted, and the trace says which step set i
   expect(faultTimes(fault, events)).toEqual({ startUs, endUs: startUs + 250_000 });
 });
 
-test("a fault is over at its end, however late it began", async () => {
+test("a triggered fault stops at endMs, however late it began", async () => {
   const events = await eventsWith({ ...crashOf("n2", { sends: ["store-reply"], number: 3 }), endMs: 500 });
   expect(events.find(({ kind }) => kind === "fault.stop")?.timeUs).toBe(500_000);
 });
 
-test("without the step nothing happens", async () => {
+test("a triggered fault never starts if its trigger does not occur", async () => {
   const fault = crashOf("n2", { sends: ["vote-reply"] });
   const events = await eventsWith(fault);
   expect(events.filter(({ kind }) => kind.startsWith("fault.")).map(({ kind }) => kind)).toEqual([
@@ -77,7 +80,7 @@ test("without the step nothing happens", async () => {
   expect(faultTimes(fault, events)).toBeNull();
 });
 
-test("a link is cut while a message is on its way", async () => {
+test("a partition triggered by a send drops that message", async () => {
   const events = await eventsWith({
     kind: "partition",
     startMs: 100,
@@ -91,7 +94,7 @@ test("a link is cut while a message is on its way", async () => {
   expect(lost.map(({ data }) => (data as { reason: string }).reason)).toContain("partition");
 });
 
-test("a machine that is catching up restarts again, and a fault waits for a state of the members", async () => {
+test("a fault can be triggered during catch-up, or by a membership state", async () => {
   const first: Fault = { kind: "crash", startMs: 500, endMs: 700, machine: "n3" };
   const again: Fault = { ...crashOf("n3", { receives: ["pull-reply"] }), startMs: 701 };
   const { events } = await replayCache(cachePlan({ operations: writes, faults: [first, again] }));
@@ -111,7 +114,7 @@ test("a machine that is catching up restarts again, and a fault waits for a stat
   });
 });
 
-test("words say for what a fault waits", () => {
+test("faultText describes a fault's trigger", () => {
   expect(faultText(crashOf("n2", { sends: ["store-reply", "policy-reply"], number: 3 }))).toBe(
     "crash machine n2 (disk lost, synced data too), once n2 has sent store-reply or policy-reply 3 times, for 300 ms",
   );
@@ -120,28 +123,31 @@ test("words say for what a fault waits", () => {
   );
 });
 
-test.runIf(isFull)("shrinking leaves of a step what the failure needs", async () => {
-  // n2 has the first value, never hears of the others, and goes on answering with what it has.
-  const fault: Fault = {
-    kind: "partition",
-    startMs: 100,
-    endMs: 3000,
-    shape: "halves",
-    left: ["n1", "n3"],
-    right: ["n2"],
-    when: { machine: "n1", sends: ["read", "store", "vote"], number: 3, lastsMs: 2345.678 },
-  };
-  const reads = [
-    { id: "c3#1", client: "c3", atMs: 3300, f: "get", key: "k" },
-    { id: "c2#1", client: "c2", atMs: 3500, f: "get", key: "k" },
-  ];
-  const plan = cachePlan({
-    policy: "naive",
-    invariants: ["linearizable"],
-    operations: [...writes, ...reads],
-    faults: [fault],
-  });
-  const shrunk = await shrink(plan, { registry: { systems, invariants } });
-  const [left] = shrunk.kind === "shrunk" ? shrunk.plan.faults : [];
-  expect(left?.when).toEqual({ machine: "n1", sends: ["store"], number: 3, lastsMs: 2000 });
-});
+test.runIf(isFull)(
+  "shrinking reduces a fault's trigger to the one message kind that the failure needs",
+  async () => {
+    // n2 has the first value, never hears of the others, and goes on answering with what it has.
+    const fault: Fault = {
+      kind: "partition",
+      startMs: 100,
+      endMs: 3000,
+      shape: "halves",
+      left: ["n1", "n3"],
+      right: ["n2"],
+      when: { machine: "n1", sends: ["read", "store", "vote"], number: 3, lastsMs: 2345.678 },
+    };
+    const reads = [
+      { id: "c3#1", client: "c3", atMs: 3300, f: "get", key: "k" },
+      { id: "c2#1", client: "c2", atMs: 3500, f: "get", key: "k" },
+    ];
+    const plan = cachePlan({
+      policy: "naive",
+      invariants: ["linearizable"],
+      operations: [...writes, ...reads],
+      faults: [fault],
+    });
+    const shrunk = await shrink(plan, { registry: { systems, invariants } });
+    const [left] = shrunk.kind === "shrunk" ? shrunk.plan.faults : [];
+    expect(left?.when).toEqual({ machine: "n1", sends: ["store"], number: 3, lastsMs: 2000 });
+  },
+);

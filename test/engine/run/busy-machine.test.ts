@@ -25,8 +25,8 @@ function paused(startMs: number, endMs: number, changes: Partial<Plan> = {}): Pl
   });
 }
 
-describe("a client's call to a machine that stands still", () => {
-  test("waits, and is answered when the machine goes on", async () => {
+describe("a client's call to a paused machine", () => {
+  test("waits and completes when the machine resumes", async () => {
     const { record } = await run(paused(90, 300), options);
     expect(record.history[0]).toMatchObject({
       callUs: 100_000,
@@ -37,7 +37,7 @@ describe("a client's call to a machine that stands still", () => {
     expect(defined(record.history[1])).not.toHaveProperty("takenUs");
   });
 
-  test("outlasts its client's patience, and is carried out all the same", async () => {
+  test("is still executed after its client has timed out", async () => {
     const { record } = await run(paused(90, 800), options);
     expect(record.history[0]).toMatchObject({
       result: "indeterminate",
@@ -48,7 +48,7 @@ describe("a client's call to a machine that stands still", () => {
     expect(record.history[1]).toMatchObject({ result: "ok", value: "a" });
   });
 
-  test("is lost when the machine dies before it goes on", async () => {
+  test("is lost if the machine crashes before it resumes", async () => {
     const faults: Plan["faults"] = [
       { kind: "pause", startMs: 90, endMs: 400, machine: "n1" },
       { kind: "crash", startMs: 200, endMs: 300, machine: "n1" },
@@ -59,7 +59,7 @@ describe("a client's call to a machine that stands still", () => {
     expect(record.history[1]).toMatchObject({ result: "ok", value: null });
   });
 
-  test("has its place in the trace: how long it waited, and what came of it", async () => {
+  test("is traced with its waiting time and its causal links", async () => {
     const { events } = await replay(paused(90, 300), options);
     const resume = events.find(({ kind }) => kind === "machine.resume");
     expect(resume).toMatchObject({
@@ -72,7 +72,7 @@ describe("a client's call to a machine that stands still", () => {
     expect(events.find(({ kind }) => kind === "client.return")?.cause).toBe(defined(resume).index);
   });
 
-  test("counts against the machine's own time", async () => {
+  test("has the pause subtracted from the machine's running time, but not from its clock time", async () => {
     const { record } = await run(paused(90, 300), options);
     expect(record.ownTimeUs("n1", 100_000, 650_000)).toBe(350_000);
     expect(record.ownTimeUs("n2", 100_000, 650_000)).toBe(550_000);
@@ -80,7 +80,7 @@ describe("a client's call to a machine that stands still", () => {
   });
 });
 
-test("a run whose faults do nothing is the run without them", async () => {
+test("faults without an effect leave the rest of the trace unchanged", async () => {
   const calm = await replay(toyPlan(), options);
   const faults: Plan["faults"] = [
     { kind: "clock-offset", startMs: 0, endMs: 600, machine: "n1", offsetMs: 0 },

@@ -7,8 +7,8 @@ import { replay } from "../../../sim/engine/trace/replay.ts";
 import { known } from "../plan/known-names.ts";
 import { plainCache } from "../../support/plain-cache.ts";
 
-describe("a network that damages frames", () => {
-  test("is seen through by the cache: no damaged frame is taken for a message", async () => {
+describe("a network that corrupts frames", () => {
+  test("causes no violation, because the cache rejects every corrupted frame by checksum", async () => {
     const loaded = readScenario("scenarios/calm.yaml", {
       ...known,
       invariants: invariants.map(({ name }) => name),

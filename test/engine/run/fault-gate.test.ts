@@ -29,13 +29,13 @@ async function crashesOf(forgettingMax?: number) {
   return { times, violations: outcome.violations };
 }
 
-test("without a limit, a machine crashes while another one is down", async () => {
+test("without forgettingMax, a machine may crash while another is down", async () => {
   const { times } = await crashesOf();
   expect(times).toHaveLength(3);
   expect((times[1] as number) - (times[0] as number)).toBeLessThan(500);
 });
 
-test("with a limit, each waits until the machine before it has recovered", async () => {
+test("with forgettingMax 1, each crash waits until the previous machine has recovered", async () => {
   const { times, violations } = await crashesOf(1);
   expect(times).toHaveLength(3);
   for (const [index, time] of times.slice(1).entries()) {
@@ -44,11 +44,11 @@ test("with a limit, each waits until the machine before it has recovered", async
   expect(violations).toEqual([]);
 });
 
-test("none begins where no machine may forget", async () => {
+test("with forgettingMax 0, no crash occurs", async () => {
   expect((await crashesOf(0)).times).toEqual([]);
 });
 
-test("a machine that lacks what it had still does so after another crash, though its disk is kept", async () => {
+test("a machine that lost its disk still counts against the budget after a second, harmless crash", async () => {
   const crash = (startMs: number, machine: string, sends: string, keepsDisk: boolean): Fault => {
     const when = { machine, sends: [sends], number: 1, lastsMs: 100 };
     return { kind: "crash", startMs, endMs: 9000, machine, keepsDisk, when };
@@ -81,7 +81,7 @@ test("a machine that lacks what it had still does so after another crash, though
   expect(third?.timeUs).toBeGreaterThan(3_000_000);
 });
 
-test("without a limit, a crash is left out only if it exceeds the budget beside a machine that starts over", () => {
+test("without forgettingMax, a crash is skipped only if another node's recovery uses up the budget", () => {
   function mayCrash(machine: string, startingOver: string | null, replication = 3): boolean {
     const base = cachePlan({ operations: reads });
     const plan = { ...base, cluster: { ...base.cluster, replication } };
@@ -95,7 +95,7 @@ test("without a limit, a crash is left out only if it exceeds the budget beside 
   expect(mayCrash("n1", "n2", 5)).toBe(true);
 });
 
-test("a machine that the first step of a fault stops is started again", async () => {
+test("a machine stopped by the first step of a rolling restart is started again", async () => {
   for (const startMs of [1000, 1001, 1002, 1003, 1004]) {
     const fault: Fault = { kind: "rolling-restart", startMs, endMs: 3000, machines: ["n3"], downMs: 100 };
     const { outcome } = await replayCache(cachePlan({ faults: [fault], forgettingMax: 1 }));
@@ -103,7 +103,7 @@ test("a machine that the first step of a fault stops is started again", async ()
   }
 });
 
-describe("with discovery, a machine that is removed", () => {
+describe("with discovery, removing a machine", () => {
   const crash: Fault = { kind: "crash", startMs: 0, endMs: 100, machine: "n1" };
 
   function cluster(replication = 3) {
@@ -121,14 +121,14 @@ describe("with discovery, a machine that is removed", () => {
     return { seen, gate };
   }
 
-  test("counts against the budget until it is no member any more", () => {
+  test("counts against the fault budget until it is no longer a member", () => {
     const { seen, gate } = cluster();
     expect([gate.lose(["n5"]), gate.take(crash), gate.lose(["n4"])]).toEqual([true, false, false]);
     seen.members = ["n1", "n2", "n3", "n4"];
     expect(gate.take(crash)).toBe(true);
   });
 
-  test("waits for one that has crashed to catch up", () => {
+  test("waits until a crashed machine has caught up", () => {
     const { seen, gate } = cluster();
     expect([gate.take(crash), gate.lose(["n5"])]).toEqual([true, false]);
     [seen.nowMs, seen.behind] = [200, ["n1"]];
@@ -137,7 +137,7 @@ describe("with discovery, a machine that is removed", () => {
     expect(gate.lose(["n5"])).toBe(true);
   });
 
-  test("waits for the first start of the cluster", () => {
+  test("waits until the cluster has started", () => {
     const { seen, gate } = cluster();
     const { members } = seen;
     seen.members = [];
@@ -148,7 +148,7 @@ describe("with discovery, a machine that is removed", () => {
     expect(gate.lose(["n5"])).toBe(true);
   });
 
-  test("leaves the rest of a larger budget", () => {
+  test("still allows one crash when the budget is two", () => {
     const { gate } = cluster(5);
     expect([gate.lose(["n5"]), gate.take(crash), gate.lose(["n4"])]).toEqual([true, true, false]);
   });

@@ -33,16 +33,16 @@ function fileOf(name: string, text: string): string {
 
 const job = { scenario: loadedScenario("partition-heal"), policy: "abd" };
 
-describe("the invariant that init writes", () => {
+describe("the invariant template that init writes", () => {
   const file = fileOf("mine.ts", exampleSkeleton("invariant", "mine"));
   const ownJob = { ...job, invariantFiles: [file] };
 
-  test("has the user's name in its commands", () => {
+  test("uses the chosen name in its example commands", () => {
     expect(exampleSkeleton("invariant", "mine")).toContain("--invariant ./mine.ts");
     expect(exampleSkeleton("invariant", "mine")).not.toContain("my-invariant");
   });
 
-  test("is checked beside the others, and proves what it finds under the name of its file", async () => {
+  test("is checked alongside the built-in invariants, and reports violations under its file name", async () => {
     const extended = await withFilesOf(registry, ownJob);
     const plan = planOf(extended, ownJob, 1);
     expect(plan.invariants).toEqual([...usualNames(invariants), file]);
@@ -52,7 +52,7 @@ describe("the invariant that init writes", () => {
     expect(expectedViolations(extended, false)("abd", file, 3)).toBe(false);
   });
 
-  test("may name operations that were open when the run ended", async () => {
+  test("may report operations that were unfinished when the run ended", async () => {
     const extended = await withFilesOf(registry, ownJob);
     const drawn = planOf(extended, ownJob, 1);
     const [first] = drawn.operations;
@@ -79,14 +79,14 @@ describe("the invariant that init writes", () => {
     expect(shrinking.kind === "shrunk" && shrinking.plan.operations.length).toBeLessThan(4);
   });
 
-  test("costs a harness nothing that does not ask for it", async () => {
+  test("does not change plans that do not use it", async () => {
     expect(await withInvariantFiles(registry, ["linearizable"])).toBe(registry);
     const extended = await withFilesOf(registry, ownJob);
     expect(planOf(extended, job, 1)).toEqual(planOf(registry, job, 1));
   });
 });
 
-describe("an invariant file that cannot be used", () => {
+describe("an invalid invariant file", () => {
   test.each([
     [
       "throws.mjs",
@@ -102,20 +102,20 @@ describe("an invariant file that cannot be used", () => {
       'export default { summary: "a\\nb", check() {} };\n',
       /invariant\.summary: expected one line/,
     ],
-  ])("%s: is told in one line", async (name, text, message) => {
+  ])("is reported in one line: %s", async (name, text, message) => {
     const problem = await withInvariantFiles(registry, [fileOf(name, text)]).catch((error: unknown) => error);
     expect(String(problem)).toMatch(message);
     expect(String(problem)).toMatch(/^InvariantFileError: [^\n]*$/);
   });
 
-  test("and so is one that is not there", async () => {
+  test("is reported if it does not exist", async () => {
     await expect(withInvariantFiles(registry, ["./no-such.ts"])).rejects.toThrow(
       /^\.\/no-such\.ts: there is no such file/,
     );
   });
 });
 
-describe("a check that fails at work", () => {
+describe("a user's invariant check", () => {
   const finished = record(history("c1 set a 0..1"));
 
   test.each([
@@ -131,20 +131,20 @@ describe("a check that fails at work", () => {
     ["returns what has no summary", () => [{ text: "bad" }], /at once: 0\.summary .*expected string/],
     ["returns false", () => false, /must return a list of violations/],
     ["returns no operations", () => [{ summary: "a", operations: ["c1#1"] }], /0\.operations\.0/],
-  ])("because it %s is told in one line", (_, check, message) => {
+  ])("that %s is reported in one line", (_, check, message) => {
     const invariant = invariantOf("./mine.ts", { default: { summary: "Mine.", check } });
     expect(() => invariant.check(finished)).toThrow(message);
     expect(() => invariant.check(finished)).toThrow(/^[^\n]*$/);
   });
 
-  test("not at all when it finds more than a report takes", () => {
+  test("is limited to 1,000 violations, with truncated summaries", () => {
     const check = (): unknown => Array.from({ length: 1500 }, () => ({ summary: "x".repeat(20_000) }));
     const found = invariantOf("./mine.ts", { invariant: { summary: "Mine.", check } }).check(finished);
     expect(found).toHaveLength(1000);
     expect(found[0]?.summary).toBe(`${"x".repeat(9999)}…`);
   });
 
-  test("not at all when it finds nothing, or something", () => {
+  test("has its violations returned under its file name, or an empty list", () => {
     const check = (): unknown => [{ summary: "Too much.", key: "k", operations: [finished.history[0]] }];
     const invariant = invariantOf("./mine.ts", { invariant: { summary: "Mine.", check } });
     expect(invariant.check(finished)).toEqual([

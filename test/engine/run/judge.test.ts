@@ -47,22 +47,22 @@ function verdictWith(excuses: RunRecord["excuses"]): readonly (string | undefine
   return judge(record, [linearizable], card).map(({ endedBy }) => endedBy);
 }
 
-describe("what was broken when a promise had ended", () => {
-  test("is a failure if that was broken before", () => {
+describe("a violation in a run where a probe waived a guarantee", () => {
+  test("is a failure if it occurred before the probe fired", () => {
     expect(verdictWith([{ probe: "storm", atUs: 40 }])).toEqual([undefined]);
   });
 
-  test("is none if it took what came after", () => {
+  test("is excused if it depends on operations after the probe fired", () => {
     expect(verdictWith([{ probe: "storm", atUs: 35 }])).toEqual(["storm"]);
     expect(verdictWith([{ probe: "storm", atUs: 25 }])).toEqual(["storm"]);
   });
 
-  test("is a failure if another promise has ended", () => {
+  test("is a failure if the probe waives only a different guarantee", () => {
     expect(verdictWith([{ probe: "flood", atUs: 5 }])).toEqual([undefined]);
   });
 });
 
-test("what was under way at a moment may have happened or not, and nobody had read anything", () => {
+test("recordUntil makes writes in progress indeterminate and drops reads in progress", () => {
   const record = { history: [...history, operation(4, "set", "last", 31, 50)] } as unknown as RunRecord;
   expect(recordUntil(record, 32).history).toMatchObject([
     { id: "c1#1", result: "ok" },

@@ -22,7 +22,7 @@ describe("the steady loss of a network", () => {
   const latency = { kind: "constant", ms: 1 } as const;
   const usual = { latency, loss: 0.02, duplicate: 0, reorder: 0 };
 
-  test("is that of its worst link, and what is damaged is lost", () => {
+  test("is that of its worst link, counting corrupted messages as lost", () => {
     expect(steadyLoss({ network: usual })).toBeCloseTo(0.02, 12);
     expect(steadyLoss({ network: { ...usual, crossZone: { loss: 0.1 } } })).toBeCloseTo(0.1, 12);
     const links = [{ from: "n1", to: "n2", loss: 0.3 }];
@@ -30,7 +30,7 @@ describe("the steady loss of a network", () => {
     expect(steadyLoss({ network: { ...usual, corrupt: 0.5 } })).toBeCloseTo(0.51, 12);
   });
 
-  test("is beyond a budget that is smaller, and beyond none where there is none", () => {
+  test("exceeds a policy's budget only if lossMax is set and smaller", () => {
     const card = { name: "p", summary: "", promises: [] };
     expect(isBeyondLossBudget({ network: usual }, { ...card, faultBudget: { lossMax: 0.02 } })).toBe(false);
     expect(isBeyondLossBudget({ network: usual }, { ...card, faultBudget: { lossMax: 0.01 } })).toBe(true);
@@ -39,14 +39,14 @@ describe("the steady loss of a network", () => {
   });
 });
 
-describe("copies that are not equal in time", () => {
-  test("are a failure where the network loses no more than the policy allows for", async () => {
+describe("replicas that do not converge in time", () => {
+  test("are a failure if message loss is within the policy's budget", async () => {
     const { violations } = await run(losing(0.02), optionsFor(registry, plan));
     expect(violations).toMatchObject([{ invariant: "replicas-converge", key: "k12" }]);
     expect(defined(violations[0]).endedBy).toBeUndefined();
   });
 
-  test("are a measurement where it loses more, with the reason", async () => {
+  test("are excused, with a reason, if message loss exceeds the policy's budget", async () => {
     const lossy = losing(0.1);
     const { violations } = await run(lossy, optionsFor(registry, plan));
     expect(violations).toMatchObject([{ invariant: "replicas-converge", endedBy: LOSSY_NETWORK }]);

@@ -57,8 +57,8 @@ const failing =
     perform: async (request) => (isOut(clock.now().monoMs) ? FAILURE : node.perform(request)),
   });
 
-describe("when the faults end", () => {
-  test("a fault is kept outside the quorum, and later operations move with it", async () => {
+describe("the liveness phase with only a quorum healed", () => {
+  test("keeps a fault on a machine outside the quorum, and postpones later operations", async () => {
     const { violations, record } = await outcomeOf(
       planWith({ faults: [pause("n3")] }),
       "majority",
@@ -74,21 +74,21 @@ describe("when the faults end", () => {
     expect(callMs("c3#1")).toBeCloseTo(phases.healMs + 1000);
   });
 
-  test("a system that needs one machine fails if it says that any majority will do, and not if it needs all", async () => {
+  test("fails a system that depends on one machine if it claims to need only a majority", async () => {
     const plan = planWith({ faults: [pause("n1")] });
     const { violations } = await outcomeOf(plan, "majority", () => ({}));
     expect(violations.map(({ summary }) => summary.slice(0, 2))).toEqual(["n2", "n3"]);
     expect((await outcomeOf(plan, "all", () => ({}))).violations).toEqual([]);
   });
 
-  test("a primary that every key needs belongs to the quorum", async () => {
+  test("includes the primary in the quorum if every key needs it", async () => {
     const plan = planWith({ faults: [pause("n1")] });
     const { violations, record } = await outcomeOf(plan, "primary", () => ({}), { primaries: () => ["n1"] });
     expect(violations).toEqual([]);
     expect(record.progress).toMatchObject({ kept: { kind: "pause" }, quorum: ["n1", expect.any(String)] });
   });
 
-  test("a quorum that gets on at first must still do so at the end", async () => {
+  test("fails a quorum that makes progress at first and then stalls", async () => {
     const stalling = failing((nowMs) => nowMs > 4500 && nowMs < 14_800);
     const { violations } = await outcomeOf(planWith({ faults: [pause("n3")] }), "majority", stalling);
     expect(violations.map(({ summary }) => summary)).toContainEqual(
@@ -99,7 +99,7 @@ describe("when the faults end", () => {
   test.each([
     [11_000, 0],
     [14_100, 3],
-  ])("a system that is out until %d ms has %d violations", async (untilMs, count) => {
+  ])("gives a system that is unavailable until %d ms %d violations", async (untilMs, count) => {
     const { violations } = await outcomeOf(
       planWith(),
       "all",
@@ -131,14 +131,14 @@ describe("a final read", () => {
   describe("with the rule confirmed-recovery", () => {
     const confirming = { ...plan, rules: ["confirmed-recovery" as const] };
 
-    test("must succeed twice after a failure, and once otherwise", async () => {
+    test("must succeed twice in a row after a failure, and once otherwise", async () => {
       const resultsIf = async (isOut: (nowMs: number) => boolean) =>
         (await outcomeOf(confirming, "all", failing(isOut))).record.history.map(({ result }) => result);
       expect(await resultsIf((nowMs) => nowMs < 5020)).toEqual(["fail", "fail", "ok", "ok"]);
       expect(await resultsIf(() => false)).toEqual(["ok", "ok"]);
     });
 
-    test("fails if only single attempts get through", async () => {
+    test("fails if no two attempts in a row succeed", async () => {
       const violationsUnder = async (chosen: Plan) => {
         let count = 0;
         const flapping = failing(() => ++count % 3 > 0);
@@ -151,7 +151,7 @@ describe("a final read", () => {
     });
   });
 
-  test("must succeed within the limit", async () => {
+  test("is a violation if it never succeeds within the time limit", async () => {
     const { violations } = await outcomeOf(
       plan,
       "all",
@@ -172,7 +172,7 @@ describe("a final read", () => {
   });
 });
 
-describe("leftovers", () => {
+describe("leftover timers and requests", () => {
   const holding =
     (untilMs: number) =>
     ({ clock, id }: MachineEnv): Partial<SystemNode> => ({
@@ -181,13 +181,13 @@ describe("leftovers", () => {
       ],
     });
 
-  test("put off the final reads until they are gone", async () => {
+  test("delay the final reads until they are gone", async () => {
     const { violations, record } = await outcomeOf(planWith(), "all", holding(9000));
     expect(violations).toEqual([]);
     expect(record.history.find(({ id }) => id === "c3#1")?.callUs).toBeGreaterThanOrEqual(9_000_000);
   });
 
-  test("of the final reads are waited for, also when something else has not come to rest", async () => {
+  test("from the final reads are awaited even if another invariant is still violated", async () => {
     const restless: Invariant = {
       ...noLeftovers,
       name: "restless",
@@ -212,7 +212,7 @@ describe("leftovers", () => {
     expect(violations.map(({ invariant }) => invariant)).toEqual(["restless"]);
   });
 
-  test("are a leak if they outlast the limit, or a plan with fixed times", async () => {
+  test("are a violation if they outlast the time limit or a plan with fixed times", async () => {
     for (const plan of [planWith(), planWith({ progress: undefined })]) {
       const { violations } = await outcomeOf(plan, "all", holding(Infinity));
       expect([...new Set(violations.map(({ invariant }) => invariant))]).toEqual(["no-leftovers"]);
@@ -220,18 +220,18 @@ describe("leftovers", () => {
   });
 });
 
-describe("the kept fault", () => {
+describe("the fault that is kept during the liveness phase", () => {
   const kept = (faults: Fault[], spareCount = 1, mayForget = true) =>
     keptFaultOf(cachePlan({ faults }), MACHINES, spareCount, mayForget);
 
-  test("is the one that ends last, of those that can last", () => {
+  test("is the last-ending fault of a kind that can be prolonged", () => {
     const jump = { kind: "kill-process", startMs: 0, endMs: 3000, machine: "n1", process: "any" } as const;
     expect(kept([{ ...pause("n2"), endMs: 2500 }, pause("n3"), jump])?.outsiders).toEqual(["n2"]);
     expect(kept([jump])).toBeNull();
     expect(kept([pause("n2")], 0)).toBeNull();
   });
 
-  test("hits only the links of a machine outside the quorum", () => {
+  test("affects only the links of a machine outside the quorum", () => {
     expect(kept([{ kind: "loss", ...during, share: 1, to: "n3" }])).toMatchObject({
       fault: { to: "n3" },
       outsiders: ["n3"],
@@ -240,7 +240,7 @@ describe("the kept fault", () => {
     expect(everywhere).toMatchObject({ fault: { kind: "loss", from: everywhere?.outsiders[0] } });
   });
 
-  test("cuts a machine off in place of a crash, unless it may lose its memory", () => {
+  test("is a partition instead of a crash if the machine may not lose its memory", () => {
     const crash: Fault = { kind: "crash", ...during, machine: "n2" };
     expect(kept([crash])).toMatchObject({ fault: { kind: "crash", machine: "n2", keepsDisk: true } });
     expect(kept([crash], 1, false)).toMatchObject({ fault: { left: ["n2"], right: ["n1", "n3"] } });
@@ -252,8 +252,13 @@ describe("the kept fault", () => {
     ["primary", 1],
     ["all", 0],
     [undefined, 1],
-  ] as const)("of five machines with three replicas, a subject that needs %s spares %d", (needs, count) => {
-    const faultBudget = { ...(needs && { needs }), ownersLost: () => 1 };
-    expect(spareCountOf(cachePlan(), { name: "abd", summary: "", promises: [], faultBudget }, 5)).toBe(count);
-  });
+  ] as const)(
+    "with five machines and three replicas, a policy that needs %s may have %d affected",
+    (needs, count) => {
+      const faultBudget = { ...(needs && { needs }), ownersLost: () => 1 };
+      expect(spareCountOf(cachePlan(), { name: "abd", summary: "", promises: [], faultBudget }, 5)).toBe(
+        count,
+      );
+    },
+  );
 });

@@ -36,7 +36,7 @@ function oneOperation(changes: Partial<Plan> = {}): Plan {
 }
 
 describe("a run", () => {
-  test("answers every operation of a calm plan", async () => {
+  test("completes every operation of a plan without faults", async () => {
     const outcome = await run(toyPlan(), options);
     expect(outcome.statistics.operations).toEqual({ total: 60, ok: 60, fail: 0, indeterminate: 0 });
     expect(outcome.statistics.virtualMs).toBe(1000);
@@ -53,7 +53,7 @@ describe("a run", () => {
     expect((await run(toyPlan({ seed: 2 }), options)).digest).not.toBe(first.digest);
   });
 
-  test("leaves nothing behind: another run in between, or at the same time, changes nothing", async () => {
+  test("is not affected by an earlier or a concurrent run", async () => {
     const faults: Plan["faults"] = [{ kind: "crash", startMs: 100, endMs: 300, machine: "n1" }];
     const alone = await replay(toyPlan(), options);
     await run(toyPlan({ seed: 9, faults }), options);
@@ -83,7 +83,7 @@ describe("a run", () => {
   });
 });
 
-test("a fault that ends at the moment at which it begins does end", async () => {
+test("ends a fault whose start and end times are equal", async () => {
   const instants = Array.from({ length: 20 }, (_, i) => 100 + i * 20);
   const faults = instants.flatMap((at): Plan["faults"] => [
     { kind: "crash", startMs: at, endMs: at, machine: "n3" },
@@ -106,7 +106,7 @@ describe("choices set by hand", () => {
     "net/n1>n2/delay c2#1 1": 0.5,
   };
 
-  test("are named when the run had no such choice", async () => {
+  test("are listed in notApplied if the run never makes them", async () => {
     const { choices } = await run(oneOperation({ choices: given }), options);
     expect(choices).toEqual({
       appliedCount: 2,
@@ -114,11 +114,11 @@ describe("choices set by hand", () => {
     });
   });
 
-  test("are none in most plans", async () => {
+  test("are reported as empty for a plan without any", async () => {
     expect((await run(oneOperation(), options)).choices).toEqual({ appliedCount: 0, notApplied: [] });
   });
 
-  test("take part in runs whose choices are taken by somebody else", async () => {
+  test("reach a custom chooser through its default chooser", async () => {
     const asked: number[] = [];
     const chooser = (usual: Chooser): Chooser => ({
       quantile(site, cause, ordinal) {
@@ -134,7 +134,7 @@ describe("choices set by hand", () => {
 });
 
 describe("clients", () => {
-  test("give up after the deadline and their patience, and the late answer changes nothing", async () => {
+  test("give up after the deadline plus a grace period, and ignore the late response", async () => {
     const slow = systemThat((env) => async () => {
       await env.clock.sleep(700 as never);
       return answer;
@@ -145,7 +145,7 @@ describe("clients", () => {
     ]);
   });
 
-  test("lose their answer when the machine crashes, at that moment", async () => {
+  test("get an indeterminate result at the moment their machine crashes", async () => {
     const never = systemThat(() => () => new Promise(() => {}));
     const faults: Plan["faults"] = [{ kind: "crash", startMs: 100, endMs: 300, machine: "n2" }];
     const { record } = await run(oneOperation({ faults }), { ...options, system: never });
@@ -162,7 +162,7 @@ describe("clients", () => {
     expect(record.history).toMatchObject([{ machine: "n1", result: "ok" }]);
   });
 
-  test("are refused when no machine is up", async () => {
+  test('get a "refused" error when no machine is up', async () => {
     const faults: Plan["faults"] = ["n1", "n2", "n3"].map((machine) => ({
       kind: "crash" as const,
       startMs: 5,
@@ -200,7 +200,7 @@ describe("clients", () => {
     expect(record.history).toMatchObject([{ result: "indeterminate", error: "open", returnUs: Infinity }]);
   });
 
-  test("who do not come to all of their operations before the run ends are told of", async () => {
+  test("have operations that never started counted as unasked", async () => {
     const never = systemThat(() => () => new Promise(() => {}));
     const [first] = oneOperation().operations;
     const operations = [10, 20, 30].map((atMs, place) => ({ ...first!, id: `c2#${place + 1}`, atMs }));
@@ -212,7 +212,7 @@ describe("clients", () => {
 });
 
 test.each(["clients: 0, operations: 0", "clients: 0", "operations: 0"])(
-  "machines that nobody asks run to the end among themselves: %s",
+  "a scenario without client operations runs to the end without violations: %s",
   async (workload) => {
     const text = `name: quiet\nstory: Nobody asks.\nworkload: { ${workload} }\nfaults: [{ kind: crash }]\n`;
     const loaded = loadScenario(text, "quiet.yaml", knownNames);
@@ -232,8 +232,8 @@ test.each(["clients: 0, operations: 0", "clients: 0", "operations: 0"])(
   },
 );
 
-describe("a system that misbehaves", () => {
-  test("by asking the real clock fails the run, which names machine, file and line", async () => {
+describe("a misbehaving system", () => {
+  test("that calls Date.now fails the run, with machine, file and line", async () => {
     const leaky = systemThat(() => async () => {
       try {
         Date.now();
@@ -248,7 +248,7 @@ describe("a system that misbehaves", () => {
     expect(Date.now()).toBeGreaterThan(0);
   });
 
-  test("by asking the real clock 20 times ends the run before its next operation", async () => {
+  test("that calls Date.now 20 times is stopped before its next operation", async () => {
     let calls = 0;
     const leaky = systemThat(() => async () => {
       calls++;
@@ -259,7 +259,7 @@ describe("a system that misbehaves", () => {
     expect(calls).toBe(1);
   });
 
-  test("by a rejection that nobody handles is found out", async () => {
+  test("has an unhandled rejection recorded", async () => {
     const careless = systemThat(() => async () => {
       void Promise.reject(new Error("forgotten"));
       return answer;
@@ -268,7 +268,7 @@ describe("a system that misbehaves", () => {
     expect(record.rejections).toEqual([{ machine: null, message: "unhandled rejection: Error: forgotten" }]);
   });
 
-  test("is not one whose machine dies at a crash point, in code that nobody waits for", async () => {
+  test("is not blamed for a crash point reached in unawaited code", async () => {
     const dying = systemThat((env) => async () => {
       void env.clock.sleep(5 as never).then(() => env.hooks.crashpoint("here"));
       return answer;
@@ -286,7 +286,7 @@ describe("a system that misbehaves", () => {
     expect(record.rejections).toEqual([]);
   });
 
-  test("by throwing in a callback is found out, and the run goes on", async () => {
+  test("has an exception in a timer callback recorded, and the run continues", async () => {
     const throwing = systemThat((env) => async () => {
       env.clock.interval(5 as never, () => {
         throw new Error("in a timer");

@@ -12,21 +12,21 @@ const policy = toySystem.policies[0]?.name ?? "";
 const planWith = (strategy: string, seed = 5) =>
   drawPlan({ ...toyScenario("one"), strategy }, { seed, policy, system: toySystem, invariants: [] });
 
-describe("a strategy", () => {
-  test("is in the plan, which is otherwise that of the seed", () => {
+describe("a search strategy", () => {
+  test("is stored in the plan and changes nothing else in it", () => {
     const { strategy, ...rest } = planWith("pct:2");
     expect(strategy).toEqual({ kind: "pct", depth: 2 });
     expect(rest).toEqual(planWith("random"));
     expect("strategy" in planWith("random")).toBe(false);
   });
 
-  test("of a portfolio depends on the seed, and has all kinds", () => {
+  test('of "portfolio" is chosen by seed, and covers every PCT depth from 0 to 4', () => {
     const drawn = Array.from({ length: 60 }, (_, seed) => planWith("portfolio", seed).strategy?.depth ?? 0);
     expect(new Set(drawn)).toEqual(new Set([0, 1, 2, 3, 4]));
     expect(planWith("portfolio", 9)).toEqual(planWith("portfolio", 9));
   });
 
-  test("needs nothing but the plan to be run again", async () => {
+  test("is reproduced from the saved plan alone", async () => {
     const plan = planWith("pct:3");
     const names = namesOf({ systems: [toySystem], invariants: [] });
     const loaded = loadPlan(JSON.stringify(plan), "a.plan.json", names);
@@ -38,7 +38,7 @@ describe("a strategy", () => {
     expect((await run(planWith("random"), options)).digest).not.toBe(first.digest);
   });
 
-  test("that there is not is told with what there is", () => {
+  test("with an unknown name is rejected with the valid names", () => {
     const expected = "random, pct, pct:1 to pct:100, portfolio, or guided";
     expect(strategyProblem("pct:0")).toMatchObject({ expected });
     expect(strategyProblem("portfoloi")).toEqual({ expected, suggestion: "portfolio" });

@@ -7,7 +7,7 @@ import { known } from "../plan/known-names.ts";
 
 const cards: readonly SubjectGuarantees[] = policies;
 
-describe("a policy's text", () => {
+describe("a policy name with parameters", () => {
   test.each([
     ["abd", { name: "abd", parameters: {} }],
     ["./my policy.ts", { name: "./my policy.ts", parameters: {} }],
@@ -21,7 +21,7 @@ describe("a policy's text", () => {
     ["quorum(read=-1)", null],
     ["quorum(read=1,read=2)", null],
     ["quorum(read=1", { name: "quorum(read=1", parameters: {} }],
-  ])("%s", (text, parsed) => {
+  ])("is parsed, or null if malformed: %s", (text, parsed) => {
     expect(parseSubject(text)).toEqual(parsed);
   });
 
@@ -44,16 +44,16 @@ describe("a policy's text", () => {
       "quorum(read)",
       'expected a policy such as quorum(read=1,write=2), each parameter once, got "quorum(read)"',
     ],
-  ])("%s has its parameters checked", (text, problem) => {
+  ])("is validated against the policy's parameters: %s", (text, problem) => {
     expect(subjectProblem(text, cards, 3)).toBe(problem);
   });
 
-  test("ranges wait until the replication is known", () => {
+  test("has its ranges checked only once the replication factor is known", () => {
     expect(subjectProblem("quorum(read=5)", cards, null)).toBeNull();
     expect(subjectProblem("quorum(read=5)", cards, 5)).toBeNull();
   });
 
-  test("says what is promised", () => {
+  test("determines the guarantees: quorum is regular only if reads and writes overlap", () => {
     const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
     expect(promisesOf(quorum, {}, 3)).toContain("regular");
     expect(promisesOf(quorum, { read: 1 }, 3)).not.toContain("regular");
@@ -61,7 +61,7 @@ describe("a policy's text", () => {
     expect(promisesOf(quorum, { read: 1 }, 3)).toContain("replicas-converge");
   });
 
-  test("usual parameters that are too small for some numbers of owners excuse nothing", () => {
+  test("keeps its guarantees even if the default parameters are too small for the replication", () => {
     const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
     const parameters = (quorum.parameters ?? []).map((each) => ({ ...each, usualFor: () => 1 }));
     expect(promisesOf({ ...quorum, parameters }, {}, 2)).toContain("regular");

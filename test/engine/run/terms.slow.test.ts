@@ -74,7 +74,7 @@ test.each([100, 600])(
   },
 );
 
-test("without a leader, messages are counted from the start of an operation", async () => {
+test("for a leaderless policy, a term's messages are counted from the start of an operation", async () => {
   const { record } = await runPlan(threeTerms("abd"));
   expect(storiesOf(record.plan)[1]).toBe(
     "3 messages after operations began at n1, n1 was cut off; operations began at n2",
@@ -90,7 +90,7 @@ test.each([
   expect(statistics.crashCount).toBe(count);
 });
 
-test("terms for which no time is left are reported as missed", async () => {
+test("leader terms for which no time is left are reported as missed faults", async () => {
   const { record } = await runPlan(threeTerms("multi-paxos", { endMs: 1 }));
   expect(record.missedFaults).toMatchObject([{ id: "t2" }, { id: "t3" }]);
 });
@@ -102,7 +102,7 @@ test("a plan with a repeated term id is rejected", () => {
   ]);
 });
 
-test("the variations of the guided strategy are valid plans", () => {
+test("guided variations of a plan with leader terms are valid plans", () => {
   for (let variation = 1; variation <= 30; variation++) {
     const plan = preparePlan(
       { ...scenario, strategy: "guided" },
@@ -139,7 +139,7 @@ test("a stale read right after a response is found, shrunk and explained", async
   expect(JSON.stringify(explained?.story)).toMatch(/after (n\d) became leader, \1 was cut off/);
 });
 
-test("a term ends at the given response, and spares the leader", async () => {
+test("a leader term ends after the given number of responses, and its crashes spare the leader", async () => {
   const plan = readAtDeposedLeader({ responses: 2, crashes: ["n1", "n2", "n3"], spares: ["leader"] });
   const { record, statistics } = await runPlan(plan);
   expect(record.history.filter(({ id }) => id === "write" || id === "read")).toMatchObject([
@@ -178,7 +178,7 @@ test.each<[string, (kit: PolicyKit) => Partial<PolicyNode> | void, string[]]>([
     },
     ["Commits were never compared"],
   ],
-])("the warnings for a policy that %s", async (_, extend, expected) => {
+])("consensusWarnings gives the expected warnings for a policy that %s", async (_, extend, expected) => {
   const policy: Policy = { ...abd, create: (kit) => Object.assign(abd.create(kit), extend(kit)) };
   const { record } = await run(threeTerms("abd"), { system: createCacheSystem([policy]), invariants });
   const features = consensusFeatures({ ...record, plan: { ...record.plan, policy: "./own.ts" } });
@@ -186,7 +186,7 @@ test.each<[string, (kit: PolicyKit) => Partial<PolicyNode> | void, string[]]>([
   expect(consensusWarnings("own.ts", names)).toEqual(expected.map((text) => expect.stringContaining(text)));
 });
 
-test("a client that is behind its plan must read the write that has just ended", async () => {
+test("a read called in the same microsecond that its client's write returned must see that write", async () => {
   const policy: Policy = {
     ...abd,
     create: (kit) => ({ ...abd.create(kit), get: () => Promise.resolve(null) }),

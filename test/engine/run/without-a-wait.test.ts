@@ -21,7 +21,7 @@ function toyThat(work: (clock: Parameters<System["boot"]>[0]["clock"]) => Promis
   };
 }
 
-test("a system that sleeps for no time, again and again, is told with its place", async () => {
+test("an endless loop of zero-length sleeps fails the run with its source location", async () => {
   const system = toyThat(async (clock) => {
     for (;;) await clock.sleep(0 as never).catch(() => {});
   });
@@ -30,7 +30,7 @@ test("a system that sleeps for no time, again and again, is told with its place"
   );
 });
 
-test("some thousand waits for no time are nothing to speak of", async () => {
+test("5,000 zero-length sleeps do not fail the run", async () => {
   const system = toyThat(async (clock) => {
     for (let count = 0; count < 5000; count++) await clock.sleep(0 as never);
   });
@@ -39,7 +39,7 @@ test("some thousand waits for no time are nothing to speak of", async () => {
 
 afterEach(() => void vi.useRealTimers());
 
-test("a run ends in a suite that has fake timers, and so does the next one", async () => {
+test("a run completes under vitest's fake timers, and again after they are removed", async () => {
   vi.useFakeTimers();
   await run(toyPlan(), { system: toySystem, invariants: [] });
   vi.useRealTimers();

@@ -17,7 +17,7 @@ test.each([
   { name: "keeps a smaller plan", sizes: [8, 3], reported: [5, 3] },
   { name: "drops a larger plan", sizes: [8, 6], reported: [5] },
   { name: "drops a larger plan when it runs out of attempts", sizes: [8, 6, 3], reported: [5] },
-])("a retry from an earlier plan $name", async ({ sizes, reported }) => {
+])("a shrinking retry from an earlier plan $name", async ({ sizes, reported }) => {
   const progress: number[] = [];
   const attempts = new Attempts(
     { plan, violation, outcome, kind: "violation" },
@@ -44,7 +44,7 @@ test.each([
   expect(attempts.plan.operations).toHaveLength(defined(reported.at(-1)));
 });
 
-test("a search that ends its runs early is repeated with whole runs if its result throws after the violation", async () => {
+test("shrinking with early-ending runs is redone with full runs if its result throws later", async () => {
   const attempts = new Attempts(
     { plan, violation, outcome, kind: "violation" },
     {

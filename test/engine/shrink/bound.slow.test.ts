@@ -4,7 +4,7 @@ import { invariants, systems } from "../../../sim/cli/library/systems.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 
-test("shrinking a crossed bound keeps the machines and the replication factor, without which no fix could meet it", async () => {
+test("shrinking an exceeded availability bound keeps the machines and the replication factor", async () => {
   const plan = drawPlan({
     name: "cut-off",
     story: "One of three nodes is cut off from the others.",

@@ -28,8 +28,8 @@ const plan = planOf(registry, { scenario, policy: "abd" }, 1);
 const judged = await judgeRun(registry, plan);
 const failuresWith = (error: Error) => failuresOf(registry, plan, { outcome: null, error });
 
-describe("bounds", () => {
-  test("a plan carries the bounds of its own policy, and its run fails by the one that it crosses", () => {
+describe("bounds on measures (expect)", () => {
+  test("a plan includes its policy's bounds, and its run fails on the one that is exceeded", () => {
     expect(plan.expect).toEqual(["availability >= 99%", "availability >= 0%"]);
     expect(judged.failures).toMatchObject([
       { kind: "bound", violation: { invariant: "availability >= 99%" }, whyExpected: null },
@@ -43,7 +43,7 @@ describe("bounds", () => {
     expect(defined(saved.outcome).digest).toBe(defined(bare.outcome).digest);
   });
 
-  test("a regression of a bound survives its file, fails while the bound is crossed, and passes without the fault", async () => {
+  test("a saved regression of a bound reloads, fails with the fault and passes without it", async () => {
     const saved = asRegression(withFailure(plan, defined(judged.failures[0])), "passes");
     expect(valueOf(loadPlan(planText(saved), "saved", known))).toEqual(saved);
     expect((await replayRegression(saved, registry)).summary).toBe("breaks availability >= 99% again");

@@ -33,12 +33,12 @@ async function shrunk(plan: Plan, invariant: string): Promise<Shrunk> {
   return shrinking;
 }
 
-describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario, seed, invariant) => {
+describe.each(FAILURES)("the shrunk failure of %s, seed %i, that breaks %s", (scenario, seed, invariant) => {
   const plan = planOf(registry, { scenario: loadedScenario(scenario), policy: "naive" }, seed);
   let result: Promise<Shrunk>;
   beforeAll(() => void (result = shrunk(plan, invariant)));
 
-  test("has at most 6 operations and faults, and nothing is larger than before", async () => {
+  test("has at most 6 operations and faults, and no part larger than in the original", async () => {
     const { plan: small, ended } = await result;
     const [before, after] = [planSize(plan), planSize(small)];
     expect(ended).toBe("minimal");
@@ -51,7 +51,7 @@ describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario,
     expect(after.choices).toBeLessThanOrEqual(6);
   });
 
-  test("is still the same when it is read from its file", async () => {
+  test("reproduces the same failure after saving and loading", async () => {
     const { plan: small, fingerprint } = await result;
     const loaded = loadPlan(planText(small), "small.plan.json", namesOf(registry));
     if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));
@@ -61,20 +61,17 @@ describe.each(FAILURES)("the failure of %s, seed %i, that breaks %s", (scenario,
     );
   });
 
-  test.runIf(isFull || scenario === "calm")(
-    "shrinks to the same plan again, and that plan no further",
-    async () => {
-      const { plan: small, fingerprint } = await result;
-      expect(planText((await shrunk(plan, invariant)).plan)).toBe(planText(small));
-      const again = await shrunk(small, invariant);
-      expect(planText(again.plan)).toBe(planText(small));
-      expect(again.fingerprint).toEqual(fingerprint);
-    },
-  );
+  test.runIf(isFull || scenario === "calm")("is reproducible, and unchanged by shrinking again", async () => {
+    const { plan: small, fingerprint } = await result;
+    expect(planText((await shrunk(plan, invariant)).plan)).toBe(planText(small));
+    const again = await shrunk(small, invariant);
+    expect(planText(again.plan)).toBe(planText(small));
+    expect(again.fingerprint).toEqual(fingerprint);
+  });
 });
 
 test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
-  "keepLikely finds %j among 100",
+  "keepLikely finds the needed items %j among 100 in logarithmically many tests",
   async (needed: number[]) => {
     let kept = Array.from({ length: 100 }, (_, index) => index);
     let tests = 0;
@@ -90,7 +87,7 @@ test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
 );
 
 describe("minimize", () => {
-  test("keeps what is needed, and nothing that could be left out", async () => {
+  test("keeps exactly the needed items", async () => {
     const needs = fc.uniqueArray(fc.nat(60), { maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 61, max: 90 }), needs, async (length, needed) => {
@@ -106,7 +103,7 @@ describe("minimize", () => {
     );
   });
 
-  test("leaves a list in which no single item can go, whatever is asked of it", async () => {
+  test("returns a passing list from which no single item can be removed", async () => {
     const subset = fc.uniqueArray(fc.nat(9), { minLength: 1, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(fc.array(subset, { minLength: 1, maxLength: 4 }), async (alternatives) => {

@@ -17,7 +17,7 @@ const neverSyncing: System = {
 const planted: Registry = { systems: [neverSyncing], invariants };
 const sound: Registry = { systems: [cacheSystem], invariants };
 
-test("a planted mistake shrinks to a few steps that show it, and the cache without it survives them", async () => {
+test("a seeded bug shrinks to at most 6 steps, which the correct cache passes", async () => {
   const scenario = loadedScenario("power-loss");
   const plan = planOf(planted, { scenario, policy: "abd" }, 1);
   const shrinking = await shrink(plan, { registry: planted });

@@ -45,20 +45,23 @@ test.each([
   ["isolate", "partition"],
   ["power-cut", "crash"],
   ["pause", "pause"],
-] as const)("%s at a result becomes a %s of the same node at the same time", async (effect, kind) => {
-  const plan = planWith({ ...AIMED, effect, target: "node sends a result to its client", lastsMs: 50 });
-  const { machine, returnUs } = defined((await recordOf(plan)).history[0]);
-  expect((await untangled(plan)).faults).toMatchObject([
-    {
-      kind,
-      startMs: expect.closeTo(returnUs / 1000),
-      endMs: expect.closeTo(returnUs / 1000 + 50),
-      ...(kind === "partition" ? { left: [machine] } : { machine }),
-    },
-  ]);
-});
+] as const)(
+  "shrinking turns %s triggered by a result into a timed %s of the same node",
+  async (effect, kind) => {
+    const plan = planWith({ ...AIMED, effect, target: "node sends a result to its client", lastsMs: 50 });
+    const { machine, returnUs } = defined((await recordOf(plan)).history[0]);
+    expect((await untangled(plan)).faults).toMatchObject([
+      {
+        kind,
+        startMs: expect.closeTo(returnUs / 1000),
+        endMs: expect.closeTo(returnUs / 1000 + 50),
+        ...(kind === "partition" ? { left: [machine] } : { machine }),
+      },
+    ]);
+  },
+);
 
-test("losses in a row become one fault that loses the same messages", async () => {
+test("shrinking merges consecutive message losses into one fault that loses the same messages", async () => {
   const loss = { ...AIMED, effect: "lose", target: "node sends store" } as const;
   const plan = planWith(...[1, 2, 3, 4].map((number) => ({ ...loss, number })));
   const hitsOf = async (each: Plan) => defined((await recordOf(each)).hits).map(({ atUs }) => atUs);
@@ -67,7 +70,7 @@ test("losses in a row become one fault that loses the same messages", async () =
   expect(await hitsOf(joined)).toEqual(await hitsOf(plan));
 });
 
-test("overlapping faults are joined, but not across a gap or across machines", async () => {
+test("shrinking merges overlapping faults, but not across a gap or across machines", async () => {
   const pause = (machine: string, startMs: number, endMs: number): Fault => ({
     kind: "pause",
     machine,

@@ -24,9 +24,9 @@ const event = fc.record({
   data,
 });
 
-describe("a line writer", () => {
+describe("createLineWriter", () => {
   testProperty([fc.array(event, { maxLength: 10 })])(
-    "writes canonical lines, the second time too",
+    "matches canonicalLine, including for events that it has already written",
     (events) => {
       const lineOf = createLineWriter();
       const lines = events.map(canonicalLine);

@@ -38,7 +38,7 @@ function firstDifference(a: Run, b: Run): number | null {
   return null;
 }
 
-describe("two recordings", () => {
+describe("comparing two trace recordings", () => {
   const run = fc.record({
     length: fc.integer({ min: 0, max: 5000 }),
     odd: fc
@@ -48,7 +48,7 @@ describe("two recordings", () => {
   const sameLength = fc.tuple(run, run).map(([a, b]) => [a, { ...b, length: a.length }] as const);
 
   testProperty([fc.oneof(fc.tuple(run, run), sameLength)], { seed: 1, numRuns: 150 })(
-    "part where the first event differs, however far from the window that was kept",
+    "finds the first differing event, even outside the recorded window",
     async ([a, b]) => {
       const expected = firstDifference(a, b);
       let isFirst = false;
@@ -67,13 +67,13 @@ describe("two recordings", () => {
     },
   );
 
-  test("that part outside the window say after which event", () => {
+  test("gives an approximate position if they differ outside the window", () => {
     const odd = new Map([[3 * BLOCK_EVENTS + 100, "odd"]]);
     const parting = compareRecordings(record({ length: 5000 }), record({ length: 5000, odd }));
     expect(parting).toEqual({ kind: "near", from: 3 * BLOCK_EVENTS - 5 });
   });
 
-  test("keep a bounded number of events", () => {
+  test("needs only a window of events and one hash per block", () => {
     const { events, eventCount, blocks } = record({ length: 200_000 });
     expect(events).toHaveLength(WINDOW);
     expect(eventCount).toBe(200_000);
@@ -81,8 +81,8 @@ describe("two recordings", () => {
   });
 });
 
-describe("a search for the first difference", () => {
-  test("shows two runs that happened, although each run is different anew", async () => {
+describe("findDivergence", () => {
+  test("reports events from two real runs, even if every run differs", async () => {
     let runs = 0;
     const made: string[] = [];
     const next = (recording: WindowRecording): WindowRecording => {
@@ -97,7 +97,7 @@ describe("a search for the first difference", () => {
     expect([divergence?.first?.data, divergence?.second?.data]).toEqual(["run 2", "run 3"]);
   });
 
-  test("gives up when all runs are alike", async () => {
+  test("returns null after a few runs if all runs are identical", async () => {
     let runs = 0;
     const divergence = await findDivergence(record({ length: 100 }), async (recording) => {
       runs++;
@@ -108,8 +108,8 @@ describe("a search for the first difference", () => {
   });
 });
 
-describe("the line of an event", () => {
-  test("exists for any data: recording must not throw where the run did not", () => {
+describe("canonicalLine", () => {
+  test("returns valid JSON for bigints, cycles, undefined and functions", () => {
     const loop: Record<string, unknown> = {};
     loop["self"] = loop;
     for (const data of [1n, { deep: [1n] }, loop, undefined, () => 1]) {

@@ -7,15 +7,18 @@ import { testProperty } from "../../support/property.ts";
 // Without -0, which JSON does not have.
 const value = fc.jsonValue({ maxDepth: 4 }).map((made) => JSON.parse(JSON.stringify(made)) as unknown);
 
-describe("the difference of two values", () => {
-  testProperty([value, value])("makes the second of the first", (before, after) => {
-    const patch = diffJson(before, after).map(({ path, after: now }) =>
-      now === undefined ? ([path] as const) : ([path, now] as const),
-    );
-    expect(applyPatch(before, patch)).toEqual(after);
-  });
+describe("diffJson", () => {
+  testProperty([value, value])(
+    "gives a patch that turns the first value into the second",
+    (before, after) => {
+      const patch = diffJson(before, after).map(({ path, after: now }) =>
+        now === undefined ? ([path] as const) : ([path, now] as const),
+      );
+      expect(applyPatch(before, patch)).toEqual(after);
+    },
+  );
 
-  testProperty([value])("of equal values is nothing", (same) => {
+  testProperty([value])("is empty for equal values", (same) => {
     expect(diffJson(same, JSON.parse(JSON.stringify(same)))).toEqual([]);
   });
 

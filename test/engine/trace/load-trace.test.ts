@@ -31,7 +31,7 @@ function edited(change: (lines: string[]) => string[]): Buffer {
 }
 
 describe("a trace file", () => {
-  test("gives back what was recorded, packed or not", () => {
+  test("loads with the recorded plan, events and hash, gzipped or not", () => {
     for (const file of [bytes, gunzipSync(bytes)]) {
       const loaded = loadTrace(file, "t", known);
       if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
@@ -41,7 +41,7 @@ describe("a trace file", () => {
     }
   });
 
-  test("is the same after an editor or PowerShell saved it", () => {
+  test("loads with the same hash after conversion to CRLF, CR or UTF-16", () => {
     const text = gunzipSync(bytes).toString();
     const saved = [
       Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}\r\n`),
@@ -55,7 +55,7 @@ describe("a trace file", () => {
     }
   });
 
-  test("that was cut off says so, wherever the cut is", () => {
+  test("is reported as truncated, wherever it was cut", () => {
     for (const length of [20, 200, bytes.length - 4]) {
       expect(problemOf(bytes.subarray(0, length))).toMatch(/ends in the middle of a trace; .*copy it again/);
     }
@@ -66,7 +66,7 @@ describe("a trace file", () => {
     expect(problemOf(gzipSync(text.subarray(0, text.length - 2)))).toMatch(/it was cut off/);
   });
 
-  test("has the same events without its last line end, and with empty lines, as editors save it", () => {
+  test("loads the same events without a final newline or with blank lines", () => {
     const text = gunzipSync(bytes).toString();
     const saved = [
       text.trimEnd(),
@@ -80,19 +80,19 @@ describe("a trace file", () => {
     }
   });
 
-  test("that was edited does not have its hash any more", () => {
+  test("with an edited event is rejected for its hash mismatch", () => {
     const change = (lines: string[]) =>
       lines.map((line, at) => (at === 5 ? line.replace(/n\d/, "n9") : line));
     expect(problemOf(edited(change))).toMatch(/do not match the hash in its header.*edit the plan/);
   });
 
-  test("whose bytes are damaged cannot be unpacked", () => {
+  test("with corrupted gzip data is rejected", () => {
     const damaged = Buffer.from(bytes);
     damaged.fill(0xff, 30, 90);
     expect(problemOf(damaged)).toMatch(/damaged .*copy it again|cut off/);
   });
 
-  test("of a newer or older version says what to do", () => {
+  test("with a newer or older format version is rejected with advice", () => {
     const version = (to: string) => (lines: string[]) => [
       (lines[0] ?? "").replace('"version":1', `"version":${to}`),
       ...lines.slice(1),
@@ -103,7 +103,7 @@ describe("a trace file", () => {
     expect(problemOf(edited(version("0")))).toMatch(/expected version 1, got 0: write it again/);
   });
 
-  test("that is something else is told from one", () => {
+  test("is rejected if it is empty or in another format", () => {
     expect(problemOf(gzipSync('{"format":"other"}\n'))).toMatch(
       /expected a header .*got format "other".*not a trace/,
     );
@@ -112,7 +112,7 @@ describe("a trace file", () => {
     expect(problemOf(Uint8Array.of(0xff, 0xfe, 0, 1))).toMatch(/not a trace/);
   });
 
-  test("has a plan that is checked like any other", () => {
+  test("is rejected if the plan in its header is invalid", () => {
     const wrong = (lines: string[]) => [
       (lines[0] ?? "").replace('"deadlineMs":1000', '"deadlineMs":-1'),
       ...lines.slice(1),

@@ -20,8 +20,8 @@ const plan = cachePlan({
   ],
 });
 
-describe("the states of a run", () => {
-  test("are those that looking at every machine before every event gives", async () => {
+describe("the recorded machine states of a run", () => {
+  test("match a snapshot of every machine taken before every event", async () => {
     const { machines } = plan.cluster;
     const recorder = createStateRecording(machines);
     const seen: (Snapshot | null)[][] = [];
@@ -51,7 +51,7 @@ describe("the states of a run", () => {
     expect(down.length).toBeLessThan(seen.length / 2);
   });
 
-  test("show what a message changed", async () => {
+  test("show the record that a store message added", async () => {
     const { events, states } = await replayCache(plan);
     const store = events.find(
       ({ kind, machine, data }) =>
@@ -67,7 +67,7 @@ describe("the states of a run", () => {
     });
   });
 
-  test("are plain data that nothing later changes", async () => {
+  test("are plain JSON, with changes listed in event order", async () => {
     const { events, states } = await replayCache(plan);
     const last = states.after("n1", events.length)?.describe();
     expect(JSON.parse(JSON.stringify(last))).toEqual(last);
@@ -76,7 +76,7 @@ describe("the states of a run", () => {
     expect(changes.length).toBeGreaterThan(5);
   });
 
-  test("of a system that offers none are nothing", async () => {
+  test("are empty for a system without snapshots", async () => {
     const recorder = createStateRecording(plan.cluster.machines);
     await run(plan, {
       system: { ...cacheSystem, boot: (...args) => withoutSnapshot(cacheSystem.boot(...args)) },

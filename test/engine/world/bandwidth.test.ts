@@ -15,7 +15,7 @@ function send(registry: WorldHarness, name: string, bytes: number, to = "n2"): v
 }
 
 describe("a link of limited bandwidth", () => {
-  test("sends one frame after the other, then each takes its latency", async () => {
+  test("transmits frames one after another, then adds the latency", async () => {
     const registry = worldHarness(MACHINES, SLOW);
     registry.at(0, () => {
       send(registry, "a", 10);
@@ -32,7 +32,7 @@ describe("a link of limited bandwidth", () => {
     ]);
   });
 
-  test("drops what has no room to wait, but never what finds it idle", async () => {
+  test("drops frames when its queue is full, but accepts any frame when idle", async () => {
     const registry = worldHarness(MACHINES, SLOW);
     registry.at(0, () => {
       send(registry, "a", 500);
@@ -50,7 +50,7 @@ describe("a link of limited bandwidth", () => {
     expect(registry.world.network.statistics).toMatchObject({ sent: 5, delivered: 2, overflowed: 3 });
   });
 
-  test("carries what its bandwidth allows, to the microsecond, however the frames are cut", async () => {
+  test("takes exactly the time its bandwidth implies for 1,000 small frames", async () => {
     const registry = worldHarness(MACHINES, {
       latency: { kind: "constant", ms: 0 },
       bytesPerSecond: 300_000,
@@ -63,7 +63,7 @@ describe("a link of limited bandwidth", () => {
     expect(registry.arrivals.at(-1)?.atUs).toBe(Math.ceil((7000 / 300_000) * 1_000_000));
   });
 
-  test("loses time for what is lost on it, and none for second copies and resets", async () => {
+  test("spends bandwidth on lost frames, but not on duplicates", async () => {
     const lossy = worldHarness(MACHINES, { ...SLOW, loss: 1 });
     lossy.at(0, () => {
       send(lossy, "a", 60);
@@ -87,7 +87,7 @@ describe("a link of limited bandwidth", () => {
     expect(doubled.arrivals).toHaveLength(4);
   });
 
-  test("makes a reset wait for what was sent before it", async () => {
+  test("delivers a connection reset after the frames sent before it", async () => {
     const registry = worldHarness(MACHINES, SLOW);
     registry.at(10, () => send(registry, "a", 50));
     injure(registry, "crash", { startMs: 20, endMs: 500, machine: "n1" });
@@ -103,7 +103,7 @@ describe("a link of limited bandwidth", () => {
 describe("congestion", () => {
   const fast = { latency: { kind: "constant", ms: 5 } } as const;
 
-  test("makes messages wait while it lasts, and sends the rest at once when it is over", async () => {
+  test("queues messages while it lasts, and releases the rest when it ends", async () => {
     const registry = worldHarness(MACHINES, fast);
     injure(registry, "congestion", { startMs: 100, endMs: 200, bytesPerSecond: 1000 });
     registry.at(99, () => send(registry, "a", 1000));
@@ -124,7 +124,7 @@ describe("congestion", () => {
     ]);
   });
 
-  test("is on some links only, if the plan says so, and fills their queue", async () => {
+  test("affects only the named link, and overflows its queue", async () => {
     const registry = worldHarness(MACHINES, { ...fast, zones: { z1: ["n1"], z2: ["n2", "n3"] } });
     injure(registry, "congestion", {
       startMs: 0,
@@ -149,7 +149,7 @@ describe("congestion", () => {
     expect(registry.world.network.statistics.overflowed).toBe(2);
   });
 
-  test("of two at once the narrower counts, and what waits goes on at what is left", async () => {
+  test("from two overlapping faults applies the lower bandwidth at each moment", async () => {
     const registry = worldHarness(MACHINES, { ...fast, bytesPerSecond: 10_000, queueBytes: 1000 });
     injure(registry, "congestion", { startMs: 0, endMs: 50, bytesPerSecond: 1000 });
     injure(registry, "congestion", { startMs: 0, endMs: 100, bytesPerSecond: 2000 });
@@ -159,7 +159,7 @@ describe("congestion", () => {
     expect(registry.arrivals.map(({ atUs }) => Math.round(atUs / 100) / 10)).toEqual([130]);
   });
 
-  test("slows down what waits when it begins", async () => {
+  test("also slows frames that were already queued when it began", async () => {
     const registry = worldHarness(MACHINES, { ...fast, bytesPerSecond: 10_000, queueBytes: 1000 });
     injure(registry, "congestion", { startMs: 20, endMs: 500, bytesPerSecond: 1000 });
     registry.at(0, () => {
@@ -176,7 +176,7 @@ describe("congestion", () => {
     ]);
   });
 
-  test("counts the time on the line and the delay of a slow link each for itself", async () => {
+  test("delay and slow-link delay are applied independently", async () => {
     const registry = worldHarness(MACHINES, { ...SLOW });
     injure(registry, "slow-link", { startMs: 0, endMs: 40, from: "n1", to: "n2", factor: 10 });
     registry.at(1, () => {

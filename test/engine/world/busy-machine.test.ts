@@ -21,7 +21,7 @@ function clockOf(registry: WorldHarness): Clock {
   return registry.env("n2").clock;
 }
 
-test("a program that calculates no longer keeps its machine busy after a crash", async () => {
+test("a crash cancels a machine's pending CPU work, so it restarts on time", async () => {
   const registry = worldHarness(MACHINES);
   registry.at(1, () => registry.env("n2").keepBusy(3_000_000));
   injure(registry, "crash", { startMs: 100, endMs: 200, machine: "n2" });
@@ -30,7 +30,7 @@ test("a program that calculates no longer keeps its machine busy after a crash",
 });
 
 describe("a pause", () => {
-  test("lets what comes wait, and at its end run at once, in the order in which it came", async () => {
+  test("queues messages and timers, and runs them in arrival order when it ends", async () => {
     const registry = worldHarness(MACHINES);
     const order: string[] = [];
     registry.at(1, () => {
@@ -50,7 +50,7 @@ describe("a pause", () => {
     expect(registry.world.machine("n2").processor.isFree).toBe(true);
   });
 
-  test("gives each of those an event of its own: what the first sets off settles before the second", async () => {
+  test("drains the microtasks of each queued event before the next one", async () => {
     const registry = worldHarness(MACHINES);
     const order: string[] = [];
     registry.at(1, () => {
@@ -67,7 +67,7 @@ describe("a pause", () => {
     expect(order).toEqual(["a", "a settled", "b", "b settled"]);
   });
 
-  test("does not stop the clock, nor whoever else is up", async () => {
+  test("stops neither the machine's clock nor other machines", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     injure(registry, "pause", { startMs: 100, endMs: 200, machine: "n2" });
@@ -79,7 +79,7 @@ describe("a pause", () => {
     expect(registry.arrivals.map(({ at, atUs }) => [at, atUs])).toEqual([["n1", 151_000]]);
   });
 
-  test("leaves an interval one tick that is late, and then its cadence", async () => {
+  test("gives an interval one late tick, then its usual cadence", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     registry.at(5, () => void clockOf(registry).interval(ms(30), () => note("tick")));
@@ -88,7 +88,7 @@ describe("a pause", () => {
     expect((await read()).map(([at]) => at)).toEqual([35, 120, 125, 155, 185]);
   });
 
-  test("of two, the longer one counts", async () => {
+  test("that overlaps another lasts until the later end", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "pause", { startMs: 100, endMs: 200, machine: "n2" });
     injure(registry, "pause", { startMs: 150, endMs: 250, machine: "n2" });
@@ -96,7 +96,7 @@ describe("a pause", () => {
     expect(await logOf(registry).read()).toEqual([[250, "x"]]);
   });
 
-  test("holds up resets, and the boot of a next life", async () => {
+  test("delays connection resets and the machine's restart", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "pause", { startMs: 100, endMs: 400, machine: "n2" });
     injure(registry, "crash", { startMs: 120, endMs: 130, machine: "n1" });
@@ -112,7 +112,7 @@ describe("a pause", () => {
     expect(rebooting.world.machine("n2").bootedAtUs).toBe(400_000);
   });
 
-  test("has nothing left to run when the machine crashes in it", async () => {
+  test("loses its queued events if the machine crashes", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     registry.at(
@@ -129,7 +129,7 @@ describe("a pause", () => {
     expect(await read()).toEqual([[351, "after"]]);
   });
 
-  test("does not bring back a timer that was cancelled while it waited", async () => {
+  test("does not run a queued timer that was cancelled in the meantime", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     registry.at(1, () => {
@@ -149,7 +149,7 @@ describe("a pause", () => {
 describe("a slow processor", () => {
   const slow = { startMs: 100, endMs: 500, machine: "n2", costMs: 10 };
 
-  test("takes its time for each event, one after the other", async () => {
+  test("adds its cost to each event, one after another", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "slow-cpu", slow);
     for (const text of ["a", "b", "c"]) registry.at(199, () => registry.send("n1", "n2", text));
@@ -164,7 +164,7 @@ describe("a slow processor", () => {
     ).toEqual(["a", "b", "c"]);
   });
 
-  test("delays its own timers and nobody else's", async () => {
+  test("delays only its own machine's timers", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     injure(registry, "slow-cpu", slow);
@@ -183,7 +183,7 @@ describe("a slow processor", () => {
     ]);
   });
 
-  test("is fast again at its end, also for what waits by then", async () => {
+  test("finishes all queued events when the fault ends", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "slow-cpu", { ...slow, costMs: 300 });
     for (const at of [149, 159, 469]) registry.at(at, () => registry.send("n1", "n2", `${at}`));
@@ -196,7 +196,7 @@ describe("a slow processor", () => {
     ]);
   });
 
-  test("of two, the slower one counts, also for the event that it is at", async () => {
+  test("uses the higher cost of two overlapping faults, even mid-event", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "slow-cpu", { ...slow, costMs: 100 });
     injure(registry, "slow-cpu", { startMs: 100, endMs: 300, machine: "n2", costMs: 1000 });
@@ -205,7 +205,7 @@ describe("a slow processor", () => {
     expect(await logOf(registry).read()).toEqual([[400, "x"]]);
   });
 
-  test("does not go on working in a pause", async () => {
+  test("makes no progress during a pause", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "slow-cpu", { ...slow, costMs: 50 });
     injure(registry, "pause", { startMs: 220, endMs: 300, machine: "n2" });
@@ -213,7 +213,7 @@ describe("a slow processor", () => {
     expect((await logOf(registry).read()).map(([at]) => at)).toEqual([330, 380]);
   });
 
-  test("goes on with the next when the one it is at is taken back", async () => {
+  test("starts the next event when the current one is cancelled", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     injure(registry, "slow-cpu", slow);
@@ -227,7 +227,7 @@ describe("a slow processor", () => {
   });
 });
 
-test("a machine's own time is that in which it was not busy", async () => {
+test("ownTimeUs excludes the time a machine was paused or busy", async () => {
   const registry = worldHarness(MACHINES);
   injure(registry, "pause", { startMs: 100, endMs: 200, machine: "n2" });
   injure(registry, "slow-cpu", { startMs: 300, endMs: 500, machine: "n2", costMs: 10 });

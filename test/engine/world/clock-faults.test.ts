@@ -24,8 +24,8 @@ async function shown(registry: WorldHarness, machine: string, times: readonly nu
   return seen;
 }
 
-describe("a clock that is off", () => {
-  test("is ahead or behind on the wall only, while the fault lasts, on that machine only", async () => {
+describe("a clock offset", () => {
+  test("shifts only wall time, only on its machine, and only while the fault lasts", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "clock-offset", { startMs: 100, endMs: 300, machine: "n1", offsetMs: -70.5 });
     expect(await shown(registry, "n1", [99, 100, 200, 300, 400])).toEqual([
@@ -38,7 +38,7 @@ describe("a clock that is off", () => {
     expect(await shown(registry, "n2", [500])).toEqual([[500, 500]]);
   });
 
-  test("adds up with others, each until its own end", async () => {
+  test("adds to a clock jump, each until its own end", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "clock-offset", { startMs: 100, endMs: 400, machine: "n1", offsetMs: 50 });
     injure(registry, "clock-jump", {
@@ -53,10 +53,10 @@ describe("a clock that is off", () => {
   });
 });
 
-describe("a clock that jumps", () => {
+describe("a clock jump", () => {
   const jump = { startMs: 100, endMs: 300, machine: "n1", jumpMs: 1000 };
 
-  test("steps back at the end, or stays", async () => {
+  test("is undone at the fault's end only if isCorrected is set", async () => {
     const corrected = worldHarness(MACHINES);
     injure(corrected, "clock-jump", { ...jump, isCorrected: true });
     expect(await shown(corrected, "n1", [200, 400])).toEqual([
@@ -71,7 +71,7 @@ describe("a clock that jumps", () => {
     ]);
   });
 
-  test("rings the deadlines that it passes, and puts off those that it runs away from", async () => {
+  test("fires the deadlines it skips over, and leaves monotonic sleeps alone", async () => {
     const registry = worldHarness(MACHINES);
     const rung: [string, number][] = [];
     const { kernel } = registry;
@@ -93,7 +93,7 @@ describe("a clock that jumps", () => {
     ]);
   });
 
-  test("backwards keeps a deadline waiting for the wall to come there again", async () => {
+  test("backwards postpones a deadline until wall time reaches it again", async () => {
     const registry = worldHarness(MACHINES);
     let rungMs = 0;
     registry.at(1, () => {
@@ -108,7 +108,7 @@ describe("a clock that jumps", () => {
     expect(rungMs).toBe(650);
   });
 
-  test("does so after a restart too: the clock is the machine's, not the process's", async () => {
+  test("persists across a restart of the machine", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "clock-jump", { ...jump, endMs: 500, isCorrected: true });
     injure(registry, "crash", { startMs: 200, endMs: 250, machine: "n1" });
@@ -124,7 +124,7 @@ describe("a clock that jumps", () => {
     expect(rungMs).toBe(300);
   });
 
-  test("sets no timer of a dead life anew", async () => {
+  test("does not revive timers from before a crash", async () => {
     const registry = worldHarness(MACHINES);
     let rung = 0;
     registry.at(
@@ -142,8 +142,8 @@ describe("a clock that jumps", () => {
   });
 });
 
-describe("a clock that drifts", () => {
-  test("is fast or slow on both tracks, its timers with it; at the end the wall is right again", async () => {
+describe("clock drift", () => {
+  test("affects wall time, monotonic time and timers, and wall time is corrected at the end", async () => {
     const registry = worldHarness(MACHINES);
     const rung: [number, number][] = [];
     registry.at(1000, () => {
@@ -167,7 +167,7 @@ describe("a clock that drifts", () => {
     ]);
   });
 
-  test("lets an interval keep its cadence in its own time, across a change of the rate", async () => {
+  test("keeps an interval's cadence in local time when the rate changes", async () => {
     const registry = worldHarness(MACHINES);
     const ticks: number[] = [];
     registry.at(0.001, () => {
@@ -180,7 +180,7 @@ describe("a clock that drifts", () => {
     expect(ticks.slice(0, 5)).toEqual([100.001, 200.001, 291.668, 375.001, 458.335]);
   });
 
-  test("two at once add up, and leave nothing behind", async () => {
+  test("from overlapping faults leaves no wall time error after they end", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "clock-drift", { startMs: 0, endMs: 1000, machine: "n1", ppm: 33_333 });
     injure(registry, "clock-drift", { startMs: 333.333, endMs: 1777.777, machine: "n1", ppm: -33_333 });
@@ -204,7 +204,7 @@ testProperty([fc.array(change, { maxLength: 12 }), fc.array(fc.nat(3_000_000), {
   seed: 20260302,
   numRuns: 300,
 })(
-  "whatever happens to a clock, its monotonic track goes on and its due times are exact",
+  "under any clock faults, monotonic time never goes back and timers are due exactly on time",
   (changes, waits) => {
     const kernel = { nowUs: 0 };
     const clock = createHardwareClock(kernel as never);

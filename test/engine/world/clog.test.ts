@@ -27,8 +27,8 @@ function occasion(seed: number, startMs = 0, endMs = 1000) {
   };
 }
 
-describe("a clog", () => {
-  test("holds what would arrive while it lasts, whenever it was sent, and lets it go together and in order", async () => {
+describe("a clog (a link that holds messages back)", () => {
+  test("holds messages that would arrive during it, and releases them in order at its end", async () => {
     const registry = worldHarness(MACHINES, FIVE);
     injure(registry, "clog", { startMs: 100, endMs: 200, from: "n1", to: "n2" });
     for (const ms of [94, 96, 150, 160, 196, 210]) registry.at(ms, () => registry.send("n1", "n2", `${ms}`));
@@ -46,7 +46,7 @@ describe("a clog", () => {
     expect(registry.world.network.statistics).toMatchObject({ held: 3, delivered: 7 });
   });
 
-  test("of a machine holds all its links, in both directions, and no other", async () => {
+  test("of a machine holds all its links in both directions, and no others", async () => {
     const registry = worldHarness(MACHINES, FIVE);
     injure(registry, "clog", { startMs: 100, endMs: 200, machine: "n2" });
     registry.at(120, () => {
@@ -75,7 +75,7 @@ describe("a clog", () => {
     ]);
   });
 
-  test("goes on while another one lasts", async () => {
+  test("keeps holding a message while an overlapping clog lasts", async () => {
     const registry = worldHarness(MACHINES, FIVE);
     injure(registry, "clog", { startMs: 100, endMs: 200, machine: "n2" });
     injure(registry, "clog", { startMs: 150, endMs: 300, from: "n1", to: "*" });
@@ -88,7 +88,7 @@ describe("a clog", () => {
     ]);
   });
 
-  test("gives what it held to the world as it is when it ends: a cut link, a machine that is down", async () => {
+  test("drops released messages if their link is cut or their receiver is down by then", async () => {
     const registry = worldHarness(MACHINES, FIVE);
     injure(registry, "clog", { startMs: 100, endMs: 200, from: "n1", to: "*" });
     injure(registry, "partition", {
@@ -112,7 +112,7 @@ describe("a clog", () => {
     });
   });
 
-  test("holds the reset after a crash too, behind what was sent before it", async () => {
+  test("holds a crash's connection reset, in order with the other messages", async () => {
     const registry = worldHarness(MACHINES, FIVE);
     injure(registry, "clog", { startMs: 100, endMs: 200, machine: "n2" });
     registry.at(110, () => registry.send("n1", "n2", "last words"));
@@ -126,7 +126,7 @@ describe("a clog", () => {
     ]);
   });
 
-  test("is drawn for one of the machines that it may happen to, or for the links that are named", () => {
+  test("is drawn for an allowed machine or for named links, and must have exactly one of the two", () => {
     expect(clog.draw({}, { ...occasion(3), targets: ["n4"] })).toEqual({
       kind: "clog",
       startMs: 0,
@@ -158,7 +158,7 @@ describe("a clog", () => {
   });
 });
 
-describe("a swizzle-clog", () => {
+describe("a swizzle-clog (staggered clogs of several machines)", () => {
   test("clogs some machines one after the other and opens them in another order", () => {
     const orders = new Set<string>();
     for (let seed = 0; seed < 50; seed++) {
@@ -178,7 +178,7 @@ describe("a swizzle-clog", () => {
     expect(orders.size).toBeGreaterThan(25);
   });
 
-  test("does that to the world: each machine is held from its own start to its own end", async () => {
+  test("holds each machine's messages from its own start to its own end", async () => {
     const registry = worldHarness(MACHINES, FIVE);
     injure(registry, "swizzle-clog", {
       startMs: 100,
@@ -208,7 +208,7 @@ describe("a swizzle-clog", () => {
     );
   });
 
-  test("has nothing outside its own time", () => {
+  test("is invalid if a clog lies outside the fault's window or ends before it starts", () => {
     const fault = { kind: "swizzle-clog" as const, startMs: 100, endMs: 500 };
     const problem = (startMs: number, endMs: number) =>
       swizzleClog.checkFault({ ...fault, clogs: [{ machine: "n1", startMs, endMs }] }).length;

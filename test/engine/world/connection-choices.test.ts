@@ -30,7 +30,7 @@ function quantiles(
   return new Map(kept.map(([identity, { quantile }]) => [identity, quantile]));
 }
 
-describe("over connections every other choice stays as it was when the plan is without", () => {
+describe("over connections, all other random choices stay the same after removing", () => {
   const ids = full.operations.map(({ id }) => id);
 
   testProperty([fc.subarray(ids, { minLength: 1 })], { seed: 1, numRuns: 40 })(

@@ -34,8 +34,8 @@ function begin(): Callers {
   };
 }
 
-describe("faults of connections", () => {
-  test("half-open: nobody hears of a machine that is gone until it is back and somebody speaks", async () => {
+describe("connection faults", () => {
+  test("half-open: a peer sees a reset only after the machine is back and data was sent", async () => {
     const { registry, callAt, runUntil } = begin();
     const quiet = callAt(10, "n1", "n2");
     const busy = callAt(10, "n3", "n2");
@@ -48,7 +48,7 @@ describe("faults of connections", () => {
     expect(registry.arrivals).toEqual([]);
   });
 
-  test("reset: both sides lose the connection, and the reader has a part of what was sent", async () => {
+  test("reset: both sides get ECONNRESET, and the reader receives only a prefix", async () => {
     const { registry, accepted, callAt, runUntil } = begin();
     const caller = callAt(10, "n1", "n2");
     injure(registry, "reset", { share: 1, from: "n1", startMs: 100, endMs: 200 });
@@ -60,7 +60,7 @@ describe("faults of connections", () => {
     expect([caller.ear?.closed?.problem, far?.closed?.problem]).toEqual(["ECONNRESET", "ECONNRESET"]);
   });
 
-  test("accept-only: who connects hears nothing until it is over, and the machine can still call", async () => {
+  test("accept-only: incoming connections hang until the fault ends, while outgoing ones work", async () => {
     const { registry, accepted, callAt, runUntil } = begin();
     const before = callAt(10, "n1", "n2");
     const during = callAt(150, "n1", "n2");
@@ -76,7 +76,7 @@ describe("faults of connections", () => {
     expect(during.ear?.closed?.problem).toBe("ECONNRESET");
   });
 
-  test("slow-reader: so much a second is read, and the sender has to wait", async () => {
+  test("slow-reader: reading is rate-limited, and the sender gets backpressure", async () => {
     const { registry, accepted, callAt, runUntil } = begin();
     const caller = callAt(10, "n1", "n2");
     injure(registry, "slow-reader", { machine: "n2", bytesPerSecond: 100_000, startMs: 100, endMs: 2000 });
@@ -92,7 +92,7 @@ describe("faults of connections", () => {
     expect(accepted[0]?.text.length).toBe(300_000);
   });
 
-  test("stale-dns: the name leads to nobody while the machine is back elsewhere", async () => {
+  test("stale-dns: connecting by name times out while the machine has a new address", async () => {
     const { registry, callAt, runUntil } = begin();
     injure(registry, "stale-dns", { machine: "n2", startMs: 100, endMs: 4100 });
     registry.at(1200, () => serve(registry, "n2"));
@@ -106,7 +106,7 @@ describe("faults of connections", () => {
     expect(fresh.ear?.socket.remote.address).toBe("10.1.0.2");
   });
 
-  test("stale-dns: whoever has the old address refuses", async () => {
+  test("stale-dns: connecting is refused if another host has taken the old address", async () => {
     const { registry, callAt, runUntil } = begin();
     injure(registry, "stale-dns", { machine: "n2", isTaken: true, startMs: 100, endMs: 4100 });
     const stale = callAt(2000, "n1", "n2");
@@ -114,7 +114,7 @@ describe("faults of connections", () => {
     expect(stale.problem).toBe("ECONNREFUSED");
   });
 
-  test("dns-failure: names cannot be looked up, addresses need not", async () => {
+  test("dns-failure: connecting by name fails with EAI_AGAIN, and by address works", async () => {
     const { registry, callAt, runUntil } = begin();
     injure(registry, "dns-failure", { share: 1, startMs: 100, endMs: 15_000 });
     const byName = callAt(200, "n1", "n2");
@@ -127,7 +127,7 @@ describe("faults of connections", () => {
   });
 });
 
-test("port-probe: strangers hang up, say nothing until it is over, or ask for a page", async () => {
+test("port-probe: probing connections close at once, stay silent or send an HTTP request", async () => {
   const { registry, accepted, runUntil } = begin();
   injure(registry, "port-probe", { machine: "n2", from: "n1", calls: 4, startMs: 100, endMs: 500 });
   await runUntil(490);
@@ -142,7 +142,7 @@ test("port-probe: strangers hang up, say nothing until it is over, or ask for a 
   expect(accepted.every(({ hasEnded, closed }) => hasEnded || closed !== undefined)).toBe(true);
 });
 
-test("slow-dns: names are found, but later", async () => {
+test("slow-dns: delays connecting by name, but not by address", async () => {
   const { registry, callAt, runUntil } = begin();
   injure(registry, "slow-dns", { delayMs: 3000, startMs: 100, endMs: 1000 });
   const byName = callAt(200, "n1", "n2");
@@ -153,7 +153,7 @@ test("slow-dns: names are found, but later", async () => {
   expect(byName.ear).toBeDefined();
 });
 
-test("idle-timeout: what is sent on a connection that was idle is lost, and neither side hears of it", async () => {
+test("idle-timeout: data on an idle connection is dropped silently, unless keep-alive is on", async () => {
   const { registry, accepted, callAt, runUntil } = begin();
   const [idle, busy, probed] = [callAt(10, "n1", "n2"), callAt(20, "n1", "n2"), callAt(30, "n1", "n2")];
   injure(registry, "idle-timeout", { afterMs: 500, startMs: 100, endMs: 2000 });
@@ -173,7 +173,7 @@ test("idle-timeout: what is sent on a connection that was idle is lost, and neit
   ]);
 });
 
-test("a name may stand for several machines", async () => {
+test('a DNS lookup of a zone or of "cluster" returns the addresses of all its machines', async () => {
   const registry = worldHarness(["n1", "n2", "n3"], { zones: { east: ["n1", "n3"] } });
   const found: Record<string, readonly string[]> = {};
   registry.at(1, () => {

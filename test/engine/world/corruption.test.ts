@@ -18,7 +18,7 @@ function distance(a: Uint8Array, b: Uint8Array): number {
 }
 
 describe("corruption", () => {
-  test("flips one to three bits of so many frames, and never those of the sender", async () => {
+  test("flips one to three bits in the given share of frames, without changing the sender's buffer", async () => {
     const registry = worldHarness(MACHINES, { corrupt: 0.3 });
     const sent = new TextEncoder().encode(FRAME);
     const received: Uint8Array[] = [];
@@ -35,7 +35,7 @@ describe("corruption", () => {
     expect(registry.world.network.statistics).toMatchObject({ delivered: 4000, corrupted: 4000 - count(0) });
   });
 
-  test("as a fault is on top of the network's own, while it lasts and where it is", async () => {
+  test("as a fault affects only its links and its time window", async () => {
     const registry = worldHarness([...MACHINES, "n3"]);
     injure(registry, "corrupt", { startMs: 100, endMs: 200, share: 1, to: "n2" });
     for (const ms of [50, 150, 250]) {
@@ -49,7 +49,7 @@ describe("corruption", () => {
     expect(damaged.map(({ at, atUs }) => [at, atUs])).toEqual([["n2", 151_000]]);
   });
 
-  test("leaves second copies alone, and frames of no bytes", async () => {
+  test("does not affect duplicates or empty frames", async () => {
     const registry = worldHarness(MACHINES, { corrupt: 1, duplicate: 1 });
     registry.at(0, () => registry.send("n1", "n2", FRAME));
     registry.at(10, () => registry.send("n1", "n2", ""));
@@ -59,7 +59,7 @@ describe("corruption", () => {
     expect(registry.world.network.statistics.corrupted).toBe(1);
   });
 
-  test("chooses every bit as often as another, each once in a frame", () => {
+  test("chooses bits uniformly, and no bit twice in a frame", () => {
     const [n1, n2] = MACHINES.map((id) => ({ id }));
     const sites = corruptionSites(n1 as never, n2 as never);
     const chooser = createSeededChooser(1);

@@ -47,7 +47,7 @@ test("a read waits for the call, the request and the reply to be processed", asy
   expect(latenciesUs(await simulate({ cpu: { operation: "100us", message: "7us" } }))[0]).toBe(2114);
 });
 
-test("sending delays the next event", async () => {
+test("the CPU cost of sending messages delays the sender's next event", async () => {
   // Two requests keep the sender busy for 10 ms, and the first reply, which came after 7 ms, for 5 ms more.
   expect(Math.min(...latenciesUs(await simulate({ cpu: { message: "5ms" } })))).toBe(15_000);
 });
@@ -73,7 +73,7 @@ test("bytes are charged at both ends", async () => {
   expect(usedUs(outcome)).toBe(2 * outcome.statistics.network.bytes);
 });
 
-test("a pause suspends the work that has begun, and is the failover gap", async () => {
+test("a pause suspends an operation in progress, and is measured as the failover gap", async () => {
   const faults = [{ kind: "pause", count: 1, lasts: "500ms", between: "1010ms..1510ms" }];
   const outcome = await simulate({ ...alone, cpu: { operation: "4ms" }, faults }, { mix: { set: 1 } });
   expect(latenciesUs(outcome).slice(0, 4)).toEqual([4000, 4000, 504_000, 4000]);

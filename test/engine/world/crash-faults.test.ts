@@ -20,10 +20,10 @@ function stream(registry: WorldHarness, count: number): void {
   for (let i = 1; i <= count; i++) registry.at(100 + i, () => registry.send("n1", "n2", `${i}`));
 }
 
-describe("a crash after so many events", () => {
+describe("crash-at (a crash after N events)", () => {
   const fault = { startMs: 100, endMs: 500, machine: "n2" };
 
-  test("lets just those happen, and restarts the machine at its end", async () => {
+  test("crashes after exactly N events, and restarts the machine at the fault's end", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash-at", { ...fault, afterEvents: 4 });
     stream(registry, 10);
@@ -34,22 +34,25 @@ describe("a crash after so many events", () => {
     expect(registry.arrivals.find(({ text }) => text === "reset")?.atUs).toBe(106_000);
   });
 
-  test.each([1, 2, 3])("falls between any two events, %d", async (afterEvents) => {
-    const registry = worldHarness(MACHINES);
-    const done: string[] = [];
-    registry.at(100, () => {
-      const { clock, network } = registry.env("n2");
-      network.onFrame(() => void Promise.resolve().then(() => done.push("message")));
-      void clock.sleep(ms(5)).then(() => done.push("timer"));
-    });
-    injure(registry, "crash-at", { ...fault, startMs: 101, afterEvents });
-    for (const at of [102, 110]) registry.at(at, () => registry.send("n1", "n2", "x"));
-    await registry.kernel.run(1_000_000);
-    // Whatever an event sets off by promises still belongs to it.
-    expect(done).toEqual(["message", "timer", "message"].slice(0, afterEvents));
-  });
+  test.each([1, 2, 3])(
+    "crashes after event %d and its microtasks, before the next event",
+    async (afterEvents) => {
+      const registry = worldHarness(MACHINES);
+      const done: string[] = [];
+      registry.at(100, () => {
+        const { clock, network } = registry.env("n2");
+        network.onFrame(() => void Promise.resolve().then(() => done.push("message")));
+        void clock.sleep(ms(5)).then(() => done.push("timer"));
+      });
+      injure(registry, "crash-at", { ...fault, startMs: 101, afterEvents });
+      for (const at of [102, 110]) registry.at(at, () => registry.send("n1", "n2", "x"));
+      await registry.kernel.run(1_000_000);
+      // Whatever an event sets off by promises still belongs to it.
+      expect(done).toEqual(["message", "timer", "message"].slice(0, afterEvents));
+    },
+  );
 
-  test("comes before anything else of the same moment", async () => {
+  test("crashes before further events that are due at the same instant", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "pause", { startMs: 90, endMs: 200, machine: "n2" });
     injure(registry, "crash-at", { ...fault, afterEvents: 2 });
@@ -58,7 +61,7 @@ describe("a crash after so many events", () => {
     expect(arrivalsAt(registry, "n2")).toEqual(["1", "2"]);
   });
 
-  test("does not happen when fewer come, and leaves nothing behind", async () => {
+  test("does not crash if fewer events occur during the fault", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash-at", { ...fault, afterEvents: 11 });
     stream(registry, 10);
@@ -69,7 +72,7 @@ describe("a crash after so many events", () => {
     expect(registry.world.machine("n2").processor.isFree).toBe(true);
   });
 
-  test("counts timers and resets too, but not what the machine never sees", async () => {
+  test("counts timers and resets as events, but not lost messages", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "loss", { startMs: 102.5, endMs: 128, share: 1 });
     injure(registry, "crash-at", { ...fault, afterEvents: 4 });
@@ -86,7 +89,7 @@ describe("a crash after so many events", () => {
 });
 
 describe("a crash loop", () => {
-  test("goes on until its end, when the machine stays up", async () => {
+  test("restarts the machine repeatedly until it ends, then leaves it up", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash-loop", { startMs: 100, endMs: 400, machine: "n2", downMs: 40, upMs: 60 });
     registry.at(450, () => registry.send("n1", "n2", "after"));
@@ -96,14 +99,14 @@ describe("a crash loop", () => {
     expect(arrivalsAt(registry, "n2")).toEqual(["after"]);
   });
 
-  test("that ends while the machine is down starts it then", async () => {
+  test("that ends while the machine is down restarts it at that moment", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash-loop", { startMs: 100, endMs: 220, machine: "n2", downMs: 40, upMs: 60 });
     await registry.kernel.run(END_US);
     expect(registry.bootsOf("n2")).toEqual([0, 140, 220]);
   });
 
-  test("that is shorter than one time down is a crash", async () => {
+  test("that is shorter than one downtime causes a single restart", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash-loop", { startMs: 100, endMs: 130, machine: "n2", downMs: 40, upMs: 60 });
     await registry.kernel.run(END_US);
@@ -112,7 +115,7 @@ describe("a crash loop", () => {
 });
 
 describe("a rolling restart", () => {
-  test("takes the machines in their order, each in its share of the time", async () => {
+  test("restarts the machines in the given order, each in an equal time slot", async () => {
     const registry = worldHarness(MACHINES);
     const order = ["n3", "n1", "n2"];
     injure(registry, "rolling-restart", { startMs: 1000, endMs: 7000, machines: order, downMs: 300 });
@@ -125,7 +128,7 @@ describe("a rolling restart", () => {
   });
 });
 
-test("a process that is to fail on a machine without any is nothing, and so it is while the machine is down", async () => {
+test("kill-process causes no error on a machine that has no such process or is down", async () => {
   const registry = worldHarness(MACHINES);
   injure(registry, "kill-process", { startMs: 10, endMs: 20, machine: "n1", process: "any" });
   injure(registry, "kill-process", { startMs: 10, endMs: 20, machine: "n2", process: "repair" });

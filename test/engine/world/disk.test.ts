@@ -51,7 +51,7 @@ async function contentAt(registry: WorldHarness, ms: number, machine = "n1"): Pr
 }
 
 describe("a disk", () => {
-  test("appends at once, and syncs after its latency; those who come meanwhile share the next sync", async () => {
+  test("appends immediately, and batches syncs requested during a sync into the next one", async () => {
     const registry = worldHarness(MACHINES);
     const { told, append, sync } = user(registry);
     registry.at(10, () => {
@@ -72,7 +72,7 @@ describe("a disk", () => {
     expect(registry.world.diskStatistics).toMatchObject({ syncs: 3, bytesWritten: 1, failures: 0 });
   });
 
-  test("gives back a copy of what it holds, from anywhere", async () => {
+  test("reads from any offset, and is not affected by later changes to an appended buffer", async () => {
     const registry = worldHarness(MACHINES);
     const given = bytes("hello");
     const read: string[] = [];
@@ -94,7 +94,7 @@ describe("a disk", () => {
     expect(await contentAt(registry, 2000)).toBe("hello");
   });
 
-  test("asks for the parts of a new file one by one, while the machine goes on working", async () => {
+  test("consumes the parts of a replacement lazily, interleaved with other events", async () => {
     const early = new Set<string>();
     for (let seed = 1; seed <= SEEDS; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
@@ -109,7 +109,7 @@ describe("a disk", () => {
     expect([...early].toSorted()).toEqual(["ABC", "aBC", "abC", "abc"]);
   });
 
-  test("carries out in order what it is asked for, around a replacement too", async () => {
+  test("executes append, sync, replace and read in order", async () => {
     const registry = worldHarness(MACHINES);
     const { told, append, sync, replace, read } = user(registry);
     registry.at(1, () => {
@@ -131,7 +131,7 @@ describe("a disk", () => {
     ]);
   });
 
-  test("completes each call in the cause of that call, though they share a sync", async () => {
+  test("completes each batched sync under its own caller's cause", async () => {
     const registry = worldHarness(MACHINES);
     const causes: string[] = [];
     for (const ms of [1, 1.2, 1.4]) {
@@ -147,7 +147,7 @@ describe("a disk", () => {
     expect(causes).toEqual(["action 0 = action 0", "action 1 = action 1", "action 2 = action 2"]);
   });
 
-  test("takes times of its model, the same for the same seed", async () => {
+  test("draws sync times from its latency model, deterministically per seed", async () => {
     const times = async (seed: number) => {
       const registry = worldHarness(MACHINES, {}, seed, { kind: "uniform", minMs: 1, maxMs: 9 });
       const { told, sync } = user(registry);
@@ -182,13 +182,13 @@ describe("a crash", () => {
     return left;
   }
 
-  test("takes some end of what was not synced, from none to all of it, and nothing else", async () => {
+  test("keeps all synced data and any prefix of the unsynced data", async () => {
     expect([...(await leftAfter({ keepsDisk: true }))].sort()).toEqual(
       ["SAFE", "SAFEu", "SAFEun", "SAFEuns", "SAFEunsa", "SAFEunsaf", "SAFEunsafe"].sort(),
     );
   });
 
-  test("takes everything when the disk is not kept", async () => {
+  test("empties the disk unless keepsDisk is set", async () => {
     expect([...(await leftAfter({}))]).toEqual([""]);
   });
 
@@ -196,7 +196,7 @@ describe("a crash", () => {
     { kind: "crash-at", own: { machine: "n1", afterEvents: 1 } },
     { kind: "crash-loop", own: { machine: "n1", downMs: 3, upMs: 2 } },
     { kind: "rolling-restart", own: { machines: MACHINES, downMs: 2 } },
-  ])("keeps or takes it in $kind as well, as the plan says", async ({ kind, own }) => {
+  ])("of kind $kind keeps or empties the disk according to keepsDisk", async ({ kind, own }) => {
     for (const keepsDisk of [true, undefined]) {
       const registry = worldHarness(MACHINES);
       const { append, sync } = user(registry);
@@ -211,7 +211,7 @@ describe("a crash", () => {
     }
   });
 
-  test("that keeps the disk keeps its number; another disk has another", async () => {
+  test("changes the disk's number only if the disk is lost", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash", { startMs: 10, endMs: 20, machine: "n1", keepsDisk: true });
     injure(registry, "crash", { startMs: 30, endMs: 40, machine: "n1" });
@@ -221,7 +221,7 @@ describe("a crash", () => {
     expect(numbers).toEqual([1, 1, 2]);
   });
 
-  test("in the middle of a sync leaves the callers without an answer, and what they appended unsafe", async () => {
+  test("during a sync never completes it, and may lose the appended data", async () => {
     const left = new Set<string>();
     for (let seed = 1; seed <= 50; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
@@ -237,7 +237,7 @@ describe("a crash", () => {
     expect([...left].sort()).toEqual(["", "a", "ab"]);
   });
 
-  test("in the middle of a replacement leaves the old file or the new one, whole", async () => {
+  test("during a replacement leaves either the whole old file or the whole new one", async () => {
     const left = new Set<string>();
     for (let seed = 1; seed <= 50; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
@@ -256,7 +256,7 @@ describe("a crash", () => {
     expect([...left].sort()).toEqual(["new", "old"]);
   });
 
-  test("makes the disk deaf to that life; what it still asks for is counted", async () => {
+  test("makes the disk ignore and count calls from the dead incarnation", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash", { startMs: 10, endMs: 20, machine: "n1", keepsDisk: true });
     let answers = 0;
@@ -274,7 +274,7 @@ describe("a crash", () => {
   });
 });
 
-describe("a loss of power", () => {
+describe("a power loss", () => {
   test("stops all machines at one instant and starts them together, with their disks", async () => {
     const registry = worldHarness(MACHINES);
     for (const machine of MACHINES) {
@@ -302,7 +302,7 @@ describe("a loss of power", () => {
 });
 
 describe("a torn write", () => {
-  test("stops the machine within its next sync, leaves a part of what was appended, and restarts it at the end", async () => {
+  test("crashes the machine during its next sync, keeping a prefix of the appended data", async () => {
     const left = new Set<string>();
     for (let seed = 1; seed <= SEEDS; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
@@ -327,7 +327,7 @@ describe("a torn write", () => {
     expect([...left].sort()).toEqual(["SAFE", "SAFEt", "SAFEto", "SAFEtor", "SAFEtorn"]);
   });
 
-  test("does nothing to a machine that writes nothing meanwhile, nor afterwards", async () => {
+  test("has no effect if the machine does not write during the fault", async () => {
     const registry = worldHarness(MACHINES);
     const { append, sync, told } = user(registry);
     injure(registry, "torn-write", { startMs: 10, endMs: 20, machine: "n1" });
@@ -342,7 +342,7 @@ describe("a torn write", () => {
 });
 
 describe("bit rot", () => {
-  test("stops the machine, and one bit of what was safe has flipped when it is back", async () => {
+  test("restarts the machine with exactly one bit of its synced data flipped", async () => {
     const before = bytes("safely stored");
     const flipped = new Set<number>();
     for (let seed = 1; seed <= SEEDS; seed++) {
@@ -375,7 +375,7 @@ describe("bit rot", () => {
     expect(flipped.size).toBeGreaterThan(70);
   });
 
-  test("has nothing to flip on an empty disk", async () => {
+  test("flips nothing on an empty disk", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "bit-rot", { startMs: 20, endMs: 30, machine: "n1" });
     expect(await contentAt(registry, 40)).toBe("");
@@ -384,7 +384,7 @@ describe("bit rot", () => {
 });
 
 describe("a full disk", () => {
-  test("takes nothing, keeps what it has, and syncs; then it takes everything again", async () => {
+  test("rejects appends and replacements but allows syncs, until the fault ends", async () => {
     const registry = worldHarness(MACHINES);
     const { told, append, sync, replace } = user(registry);
     registry.at(5, () => append("old"));
@@ -406,7 +406,7 @@ describe("a full disk", () => {
     expect(registry.world.diskStatistics).toMatchObject({ refused: 2, failures: 0 });
   });
 
-  test("is that of one machine", async () => {
+  test("does not affect other machines", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "full-disk", { startMs: 0, endMs: 30, machine: "n1" });
     const { append } = user(registry, "n2");
@@ -416,7 +416,7 @@ describe("a full disk", () => {
 });
 
 describe("a slow disk", () => {
-  test("takes its factor longer, and what is under way at the end goes on at full speed", async () => {
+  test("multiplies sync time by its factor, and speeds up a running sync when the fault ends", async () => {
     const registry = worldHarness(MACHINES, {}, 1, { kind: "constant", ms: 2 });
     injure(registry, "slow-disk", { startMs: 0, endMs: 100, machine: "n1", factor: 20 });
     const { told, sync } = user(registry);
@@ -442,7 +442,7 @@ describe("a slow disk", () => {
 });
 
 describe("a sync that fails", () => {
-  test("makes nothing safe that was appended since the last good one, whatever later syncs say", async () => {
+  test("leaves its data at risk in a crash, even after a later successful sync", async () => {
     const left = new Set<string>();
     for (let seed = 1; seed <= 100; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
@@ -473,7 +473,7 @@ describe("a sync that fails", () => {
     expect(left).toContain("SAFElosttoo");
   });
 
-  test("is made up for by a replacement, unless that fails as well", async () => {
+  test("is repaired by a later successful replacement", async () => {
     for (let seed = 1; seed <= 30; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
       const { told, append, sync, replace } = user(registry);
@@ -501,7 +501,7 @@ describe("a sync that fails", () => {
     }
   });
 
-  test("fails with its probability", async () => {
+  test("occurs with the fault's probability", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "sync-failure", { startMs: 0, endMs: 5000, machine: "n1", share: 0.2 });
     const { sync } = user(registry);
@@ -512,8 +512,8 @@ describe("a sync that fails", () => {
   });
 });
 
-describe("a machine that is paused", () => {
-  test("hears of its disk when it goes on, though the disk did not wait", async () => {
+describe("a paused machine", () => {
+  test("receives a sync's completion only when it resumes", async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
       const { told, append, sync } = user(registry);
@@ -530,7 +530,7 @@ describe("a machine that is paused", () => {
     }
   });
 
-  test("and then dies never hears of it, and has it on its disk all the same", async () => {
+  test("that crashes never sees its sync complete, but keeps the synced data", async () => {
     for (let seed = 1; seed <= 20; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
       const { told, append, sync } = user(registry);
@@ -562,7 +562,7 @@ describe("a disk with a capacity", () => {
 });
 
 describe("a restart by an operator", () => {
-  test("older-disk brings back what the disk held when the fault began", async () => {
+  test("with older-disk restores the disk contents from the start of the fault", async () => {
     const registry = worldHarness(MACHINES);
     const { append, replace } = user(registry);
     registry.at(10, () => append("old"));
@@ -572,7 +572,7 @@ describe("a restart by an operator", () => {
     expect(registry.env("n1").incarnation).toBe(2);
   });
 
-  test("new-name gives the machine an empty disk, and another name each time", async () => {
+  test("with new-name gives the machine an empty disk and a new name each time", async () => {
     const registry = worldHarness(MACHINES);
     registry.at(10, () => user(registry).replace("old"));
     for (const startMs of [20, 40])

@@ -13,20 +13,20 @@ describe("the load estimator", () => {
     );
   }
 
-  test("removes the noise of a steady sample", () => {
+  test("stays within 15% of a steady load", () => {
     const errors = estimates(() => 0.3)
       .slice(3000)
       .map((each) => Math.abs(each / 0.3 - 1));
     expect(Math.max(...errors)).toBeLessThan(0.15);
   });
 
-  test.each([[[3000]], [[]]])("passes on all queries of a surge, with changes expected at %j", (expected) => {
+  test.each([[[3000]], [[]]])("follows a surge within 100 ticks, with changes expected at %j", (expected) => {
     const surge = estimates((tick) => (tick < 3000 ? 0.3 : 1), expected).slice(3000, 3100);
     expect(sumOf(surge, Number) / 100).toBeCloseTo(1, 1);
   });
 });
 
-describe("the background queue", () => {
+describe("the origin's queue of background traffic", () => {
   /** The origin serves 1,000 queries a second, and callers wait for one second. */
   function queueAt(perSecond: number, settings: Partial<OriginSettings> = {}): BackgroundQueue {
     const queue = new BackgroundQueue(

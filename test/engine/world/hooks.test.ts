@@ -16,7 +16,7 @@ function board(detours: Record<string, number>, untilUs = 1_000_000) {
 
 const life = { id: "n1", isAlive: true, crash() {} };
 
-test("a detour is taken as often as the plan says, and never when it is not switched on", () => {
+test("hooks.maybe returns true with the plan's probability, and never for an unlisted detour", () => {
   const hooks = board({ often: 0.25, always: 1, never: 0 }).hooksOf(life);
   const taken = (detour: string) =>
     Array.from({ length: 4000 }, () => hooks.maybe(detour)).filter(Boolean).length;
@@ -28,7 +28,7 @@ test("a detour is taken as often as the plan says, and never when it is not swit
   expect(taken("__proto__")).toBe(0);
 });
 
-test("nothing interferes once everything has healed, nor in a life that is over", () => {
+test("hooks.maybe is false after the faults end, and hooks of a dead incarnation do nothing", () => {
   expect(board({ always: 1 }, 0).hooksOf(life).maybe("always")).toBe(false);
   const hooks = board({ always: 1 });
   const dead = hooks.hooksOf({ ...life, isAlive: false });
@@ -37,7 +37,7 @@ test("nothing interferes once everything has healed, nor in a life that is over"
   expect(hooks.reached.size).toBe(0);
 });
 
-test("an armed machine dies at the n-th time of being at the point, and no other does", () => {
+test("an armed crash point kills only its machine, on the n-th hit", () => {
   const world = worldHarness(["n1", "n2"]);
   const fault = {};
   const passed: string[] = [];
@@ -66,7 +66,7 @@ test("an armed machine dies at the n-th time of being at the point, and no other
   });
 });
 
-test("a disarmed machine lives on", () => {
+test("a disarmed crash point does not crash the machine", () => {
   const hooks = board({});
   const fault = {};
   hooks.arm(fault, { machine: "n1", point: "here", hits: 1, keepsDisk: false });

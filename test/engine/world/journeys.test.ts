@@ -8,8 +8,8 @@ import { createJourneys } from "../../../sim/engine/world/network/journeys.ts";
 const base = { latency: { kind: "constant", ms: 5 }, loss: 0, duplicate: 0, reorder: 0 } as const;
 const kindOf = (frame: Uint8Array): string => (frame[0] === 1 ? "store" : "read");
 
-describe("messages of a kind", () => {
-  test("take their own time, and the others that of their link", () => {
+describe("per-message latency settings", () => {
+  test("apply to their own message kind only", () => {
     const journeys = createJourneys(
       { ...base, messages: { store: { latency: { kind: "constant", ms: 40 } } } },
       kindOf,
@@ -18,7 +18,7 @@ describe("messages of a kind", () => {
     expect(journeys?.sampler(Uint8Array.of(2))).toBeNull();
   });
 
-  test("are not looked at on a network that says nothing of them", async () => {
+  test("are skipped if the network has none", async () => {
     expect(createJourneys(base, kindOf)).toBeNull();
     const registry = worldHarness(["n1", "n2"], base);
     registry.at(1, () => registry.send("n1", "n2", "x"));
@@ -26,7 +26,7 @@ describe("messages of a kind", () => {
     expect(registry.arrivals.map(({ atUs }) => atUs)).toEqual([6000]);
   });
 
-  test("are late by as much as the network says", async () => {
+  test("add awayMs for machines other than the nearest one", async () => {
     const registry = worldHarness(["n1", "n2", "n3"], {
       ...base,
       near: { machines: ["n2", "n3"], awayMs: 75 },
@@ -40,7 +40,7 @@ describe("messages of a kind", () => {
   });
 });
 
-describe("the machine that is near", () => {
+describe("the choice of an operation's nearest machine", () => {
   const machines = ["n2", "n3", "n4"];
   const chooser = createSeededChooser(7);
   const journeys = createJourneys({ ...base, near: { machines, awayMs: 75 } }, kindOf);
@@ -53,12 +53,12 @@ describe("the machine that is near", () => {
     });
   };
 
-  test("does not delay what a machine sends to itself", () => {
+  test("adds no delay to messages that a machine sends to itself", () => {
     const cause = operationCause("c1#1");
     expect(machines.map((machine) => journeys?.extraUs(machine, machine, chooser, cause))).toEqual([0, 0, 0]);
   });
 
-  test("is one, the same for all messages of an operation, and each as often", () => {
+  test("picks exactly one machine per operation, uniformly", () => {
     const counts = new Map<string, number>();
     for (let i = 0; i < 3000; i++) {
       const near = nearOf(`c1#${i}`);
@@ -69,7 +69,7 @@ describe("the machine that is near", () => {
     for (const machine of machines) expect(Math.abs((counts.get(machine) ?? 0) - 1000)).toBeLessThan(130);
   });
 
-  test("makes no difference between machines that are not of them", () => {
+  test("adds no delay between machines outside the configured list", () => {
     expect(journeys?.extraUs("n1", "n5", chooser, backgroundCause("n1/boot"))).toBe(0);
   });
 });

@@ -3,8 +3,8 @@ import { describe, expect, test } from "vitest";
 import { lanesOf } from "../../../sim/engine/world/machines/lanes.ts";
 import { testProperty } from "../../support/property.ts";
 
-describe("the lane of a machine", () => {
-  test("is the number in its name, as machines are usually called", () => {
+describe("a machine's lane (its number in the event queue)", () => {
+  test("is the number in a name such as n10", () => {
     expect([...lanesOf(["n1", "n2", "n10"])]).toEqual([
       ["n1", 1],
       ["n2", 2],
@@ -12,7 +12,7 @@ describe("the lane of a machine", () => {
     ]);
   });
 
-  test("leaves room for those of its arrivals, random numbers and timers", () => {
+  test("is positive and below 2^26 for any name", () => {
     const names = ["n0", "n01", "n9999999", "n99999999", "node", "a", "", "x".repeat(64)];
     for (const lane of lanesOf(names).values()) {
       expect(lane).toBeGreaterThan(0);
@@ -32,7 +32,7 @@ describe("the lane of a machine", () => {
   );
 
   testProperty([names, fc.nat()], { seed: 1 })(
-    "is its own, and stays when another machine leaves",
+    "is unique, and unchanged when another machine is removed",
     (all, at) => {
       const lanes = lanesOf(all);
       expect(new Set(lanes.values()).size).toBe(all.length);

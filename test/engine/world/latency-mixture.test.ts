@@ -107,8 +107,8 @@ function leadingCount(sorted: Float64Array, matches: (value: number) => boolean)
   return low;
 }
 
-describe("a mixture", () => {
-  test("has the quantiles of the published fit, computed elsewhere to 30 digits", () => {
+describe("a mixture of latency distributions", () => {
+  test("matches independently computed quantiles of a published SSD latency fit", () => {
     const sample = latencySampler(linkedinSsd);
     const expected: readonly (readonly [quantile: number, ms: number])[] = [
       [0.25, 0.241610568701158],
@@ -124,7 +124,7 @@ describe("a mixture", () => {
   test.each([
     ["a published fit", linkedinSsd],
     ["steps, gaps and a heavy tail", rough],
-  ])("of %s is distributed as if one part were chosen, and then a delay of it", (_, model) => {
+  ])("of %s matches Monte Carlo sampling of its parts", (_, model) => {
     // Kolmogorov-Smirnov: of so many draws the largest distance is below 1.95 / sqrt(n) in 999 of 1000 cases.
     const count = 20_000;
     const drawn = monteCarlo(model, count);
@@ -140,7 +140,7 @@ describe("a mixture", () => {
     expect(distance).toBeLessThan(1.95 / Math.sqrt(count));
   });
 
-  test("gives back the quantile, far into both tails, whatever its parts", () => {
+  test("inverts its distribution function accurately, even far in the tails", () => {
     const bits = fc.oneof(
       fc.integer({ min: 1, max: 4_294_967_295 }),
       fc.integer({ min: 1, max: 1000 }),
@@ -161,7 +161,7 @@ describe("a mixture", () => {
     );
   });
 
-  test("grows with its quantile, from one to the very next", () => {
+  test("is finite and monotonic in the quantile", () => {
     const quantile = fc.oneof(
       fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
       fc.integer({ min: 0, max: 4_294_967_294 }).map((k) => k / 4_294_967_296),
@@ -185,7 +185,7 @@ describe("a mixture", () => {
     );
   });
 
-  test("of one part is that part", () => {
+  test("with one part equals that part", () => {
     const sample = latencySampler({
       kind: "mixture",
       parts: [{ weight: 3, kind: "pareto", minMs: 2, shape: 1.5 }],
@@ -194,7 +194,7 @@ describe("a mixture", () => {
     for (const quantile of [0, 0.1, 0.5, 0.999]) expect(sample(quantile)).toBeCloseTo(alone(quantile), 4);
   });
 
-  test("does not depend on what was asked before", () => {
+  test("returns the same value for a quantile regardless of earlier calls", () => {
     const fresh = (quantile: number) => latencySampler(rough)(quantile);
     const used = latencySampler(rough);
     for (let i = 0; i < 500; i++) used(i / 500);

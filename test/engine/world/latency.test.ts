@@ -44,7 +44,7 @@ describe("latency models", () => {
     expect(lognormal(0.99)).toBeCloseTo(40, 6);
   });
 
-  test("pareto: of a thousand delays one is ten times the least, with shape 3", () => {
+  test("pareto with shape 3 has the expected minimum, tail quantiles and mean", () => {
     const pareto = latencySampler(models[4] as LatencyModel);
     expect(pareto(0)).toBe(2);
     expect(pareto(0.999)).toBeCloseTo(20, 9);
@@ -53,7 +53,7 @@ describe("latency models", () => {
     expect(mean(models[4] as LatencyModel)).toBeCloseTo(3, 2);
   });
 
-  test("empirical: through its points, and straight between them", () => {
+  test("empirical interpolates linearly between its points", () => {
     const empirical = latencySampler(models[5] as LatencyModel);
     expect([0, 0.25, 0.5, 0.7, 0.9, 0.95].map(empirical)).toEqual([1, 1.5, 2, 2, 2, expect.closeTo(52, 9)]);
     expect(empirical(1 - 1 / 4_294_967_296)).toBeCloseTo(102, 5);

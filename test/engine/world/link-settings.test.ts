@@ -18,7 +18,7 @@ function of(options: NetworkOptions, from: string, to: string): readonly [ms: nu
 }
 
 describe("the settings of a link", () => {
-  test("are those of the network when nothing else is said", () => {
+  test("default to those of the network", () => {
     expect(linkSettings(MACHINES, base)("n1", "n3")).toMatchObject({
       loss: 0.01,
       duplicate: 0,
@@ -28,14 +28,14 @@ describe("the settings of a link", () => {
     });
   });
 
-  test("between zones are those of crossZone, each field for itself", () => {
+  test("between zones are overridden by crossZone, field by field", () => {
     const options = { ...base, crossZone: { latency: constant(40) } };
     expect(of(options, "n1", "n2")).toEqual([1, 0.01]);
     expect(of(options, "n1", "n3")).toEqual([40, 0.01]);
     expect(of(options, "n4", "n2")).toEqual([40, 0.01]);
   });
 
-  test("come from the last entry that matches, each field for itself", () => {
+  test("come from the last matching links entry, field by field", () => {
     const options: NetworkOptions = {
       ...base,
       crossZone: { latency: constant(40), loss: 0.2 },
@@ -54,7 +54,7 @@ describe("the settings of a link", () => {
     expect(of(options, "n3", "n1")).toEqual([40, 0.2]);
   });
 
-  test("hold for one direction only, and for what is really sent", async () => {
+  test("apply in one direction only, and determine real delivery times", async () => {
     const registry = worldHarness(MACHINES, {
       ...base,
       loss: 0,

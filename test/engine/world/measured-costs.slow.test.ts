@@ -47,18 +47,18 @@ const endUs = ({ record }: Outcome): number =>
   Math.max(...record.history.filter(({ callUs }) => callUs < 3_000_000).map(({ returnUs }) => returnUs)) -
   1_000_000;
 
-test("a read waits for the handlers of its own kinds, and for one write and one read in each direction", async () => {
+test("a read's latency adds up its handler costs and one socket write and read per direction", async () => {
   const messages = { read: { eachUs: 20, recordUs: 0 }, "read-reply": { eachUs: 3, recordUs: 0 } };
   const costs = { getUs: 400, setUs: 9000, messages, readUs: 50, writeUs: 100 };
   expect(latenciesUs(await simulate({ costs }))[0]).toBe(400 + 2 * (100 + 1000 + 50) + 20 + 3);
 });
 
-test("an idle machine has to wake, and a busy one has not", async () => {
+test("the wake-up cost is charged to an idle machine, but not to a busy one", async () => {
   const alone = { fields: { cluster: { machines: 1 } }, costs: { getUs: 100, wakeUs: 30 } };
   expect(latenciesUs(await simulate(alone)).slice(0, 2)).toEqual([130, 100]);
 });
 
-test("fractions of a microsecond add up", async () => {
+test("CPU costs of a fraction of a microsecond add up", async () => {
   const outcome = await simulate({
     fields: { cluster: { machines: 1 } },
     costs: { getUs: 0.25 },
@@ -96,7 +96,7 @@ test.each(sampled(["messages", "connections"], 2))(
   },
 );
 
-test("writes that a busy machine takes in one turn share a sync, however fast the disk is", async () => {
+test("writes that a busy machine handles in one turn share a sync, even on a fast disk", async () => {
   const fields = {
     cluster: { machines: 1, durability: "journal" },
     disk: { sync: { kind: "constant", delay: "10us" } },
@@ -121,13 +121,13 @@ test("machines that share cores wait for each other, and for their clients", asy
   expect(await timeUs(1, 500)).toBe(90_000);
 });
 
-test("work that is booked ahead leaves the other core to work that is ready", () => {
+test("SharedCores runs ready work on a free core while another core is booked ahead", () => {
   const cores = new SharedCores(2);
   expect([cores.run(0, 10), cores.run(10, 10), cores.run(0, 5), cores.run(0, 5)]).toEqual([10, 20, 5, 10]);
 });
 
 test.each(sampled(["abd", "paxos", "multi-paxos", "chain"], 4))(
-  "%s keeps its promises when machines crash with unsent messages",
+  "%s keeps its guarantees when machines crash with unsent messages",
   async (policy) => {
     const outcome = await simulate({
       policy,

@@ -154,9 +154,9 @@ function numbersByLink({ arrivals }: WorldHarness): Map<string, number[]> {
 const seed = fc.nat(1_000_000);
 const settings = { seed: 20_260_301, numRuns: amount(60, 300) };
 
-describe("whatever conditions come and go on a link", () => {
+describe("under any sequence of link faults", () => {
   testProperty([world(injury), seed], settings)(
-    "its order is kept, and a second copy comes after the first",
+    "messages first arrive in the order they were sent",
     async (drawn, chance) => {
       // A damaged number may look like another one.
       const clean = { ...drawn, network: { ...drawn.network, corrupt: 0 } };
@@ -171,7 +171,7 @@ describe("whatever conditions come and go on a link", () => {
   );
 
   testProperty([world(injury), seed], settings)(
-    "nothing goes through while it is cut or clogged",
+    "no message arrives while its link is partitioned or clogged",
     async (drawn, chance) => {
       const registry = begin(drawn, chance);
       await registry.kernel.run(END_US);
@@ -191,7 +191,7 @@ describe("whatever conditions come and go on a link", () => {
   );
 
   testProperty([world(crash), seed], settings)(
-    "every message is accounted for, at any time and at the end",
+    "the network statistics account for every message",
     async (drawn, chance) => {
       const registry = begin(drawn, chance);
       const { statistics } = registry.world.network;
@@ -212,7 +212,7 @@ describe("whatever conditions come and go on a link", () => {
   );
 
   testProperty([world(crash), seed], settings)(
-    "nothing is held up for long when all of them are over",
+    "no message is delayed long after the last fault ends",
     async (drawn, chance) => {
       const free = { ...drawn, network: { ...drawn.network, bytesPerSecond: undefined } };
       const registry = begin(free, chance);
@@ -253,7 +253,7 @@ const busyLink = fc.record({
 
 describe("a busy link", () => {
   testProperty([busyLink, seed], { seed: 7, numRuns: amount(60, 300) })(
-    "keeps its order, resets included, and brings second copies after the first",
+    "delivers messages and resets in order, and duplicates after their originals",
     async ({ network: options, gapMs, injuries }, chance) => {
       const registry = worldHarness(MACHINES, options, chance);
       const sent: string[] = [];

@@ -22,7 +22,7 @@ async function reachability(registry: WorldHarness, timesMs: readonly number[]):
 }
 
 describe("the network", () => {
-  test("carries bytes, once, after the latency", async () => {
+  test("delivers a message once, after the latency", async () => {
     const registry = worldHarness(MACHINES);
     registry.at(5, () => registry.send("n1", "n3", "grüße"));
     await registry.kernel.run(1_000_000);
@@ -54,7 +54,7 @@ describe("the network", () => {
     expect(always).toBeGreaterThan(2 * some);
   });
 
-  test("lets some messages take longer, each by another time, while there is jitter", async () => {
+  test("delays the given share of messages by varying amounts during a jitter fault", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "jitter", { startMs: 0, endMs: 1000, share: 0.2, byMs: 50 });
     stream(registry, 2000, 1);
@@ -84,7 +84,7 @@ describe("the network", () => {
     expect(Math.abs(repeating.arrivals.length - 4800)).toBeLessThan(127);
   });
 
-  test("adds the loss of a fault to its own as independent causes", async () => {
+  test("combines a fault's loss rate with its own as independent probabilities", async () => {
     const registry = worldHarness(MACHINES, { loss: 0.5 });
     injure(registry, "loss", { startMs: 0, endMs: 9_000, share: 0.5 });
     stream(registry, 4000, 1);
@@ -92,7 +92,7 @@ describe("the network", () => {
     expect(Math.abs(registry.arrivals.length - 1000)).toBeLessThan(137);
   });
 
-  test("refuses a machine that is not in the cluster", () => {
+  test("throws for a message to a machine outside the cluster", () => {
     const registry = worldHarness(MACHINES);
     registry.at(1, () => registry.send("n1", "n9", "x"));
     return expect(registry.kernel.run(10_000)).rejects.toThrow('"n9", which is not in the cluster');
@@ -100,7 +100,7 @@ describe("the network", () => {
 });
 
 describe("a partition", () => {
-  test("cuts both ways between its sides, only there and only then", async () => {
+  test("blocks both directions between its sides, only while it lasts", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "partition", {
       startMs: 100,
@@ -136,7 +136,7 @@ describe("a partition", () => {
     expect(got.has("n2>n3@150")).toBe(true);
   });
 
-  test("loses what is on the wire when it begins, and not what was sent after its end", async () => {
+  test("drops messages in flight when it begins, but not those sent after its end", async () => {
     const registry = worldHarness(MACHINES, { latency: { kind: "constant", ms: 20 } });
     injure(registry, "partition", {
       startMs: 100,
@@ -154,7 +154,7 @@ describe("a partition", () => {
 });
 
 describe("a slow machine", () => {
-  test("takes its factor longer, in both directions, and nobody else does", async () => {
+  test("has its latency multiplied in both directions, while other links are unaffected", async () => {
     const registry = worldHarness(MACHINES, { latency: { kind: "constant", ms: 2 } });
     injure(registry, "slow", { startMs: 0, endMs: 1000, machine: "n2", factor: 10 });
     registry.at(100, () => {
@@ -172,7 +172,7 @@ describe("a slow machine", () => {
 });
 
 describe("when a slow machine recovers", () => {
-  test("what is under way arrives at the speed of the recovered link, in order", async () => {
+  test("messages in flight speed up and arrive in order", async () => {
     const registry = worldHarness(MACHINES, { latency: { kind: "constant", ms: 2 } });
     injure(registry, "slow", { startMs: 0, endMs: 150, machine: "n2", factor: 100 });
     registry.at(50, () => registry.send("n1", "n2", "half way"));
@@ -186,7 +186,7 @@ describe("when a slow machine recovers", () => {
     ]);
   });
 
-  test("notes how long a message was under way, and not how long it would have been", async () => {
+  test("longJourneys records a message's real travel time, not the projected one", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "slow-link", { from: "n1", to: "n2", startMs: 5, endMs: 205, factor: 1000 });
     registry.at(10, () => registry.send("n1", "n2", "a"));
@@ -196,7 +196,7 @@ describe("when a slow machine recovers", () => {
     expect(registry.world.network.longJourneys).toEqual([{ fromUs: 10_000, untilUs: atUs }]);
   });
 
-  test("of two slow spells at once the slower one counts, and nothing is slow when both are over", async () => {
+  test("after two overlapping slow faults, all messages arrive promptly and in order", async () => {
     const registry = worldHarness(MACHINES, { latency: { kind: "lognormal", medianMs: 2, p99Ms: 15 } });
     injure(registry, "slow", { startMs: 0, endMs: 1000, machine: "n2", factor: 100 });
     injure(registry, "slow", { startMs: 500, endMs: 2000, machine: "n2", factor: 200 });
@@ -207,8 +207,8 @@ describe("when a slow machine recovers", () => {
   });
 });
 
-describe("the order of a link", () => {
-  test("holds across the end of a slow spell, also for what was sent before it began", async () => {
+describe("FIFO order on a link", () => {
+  test("holds across the start and end of a slow fault", async () => {
     // Quantiles set by hand: the first message takes long by itself, before the link is slow.
     const registry = worldHarness(MACHINES, { latency: { kind: "uniform", minMs: 1, maxMs: 90 } });
     injure(registry, "slow", { startMs: 5, endMs: 20, machine: "n2", factor: 100 });
@@ -218,7 +218,7 @@ describe("the order of a link", () => {
     expect(registry.arrivals.at(-1)?.atUs).toBeLessThan(400_000);
   });
 
-  test("holds for the reset after a crash: what was sent before it comes first", async () => {
+  test("holds for a crash's reset, which arrives after earlier messages", async () => {
     const registry = worldHarness(MACHINES, { latency: { kind: "uniform", minMs: 1, maxMs: 90 } });
     for (let i = 0; i < 20; i++) registry.at(1 + i, () => registry.send("n2", "n1", `${i}`));
     injure(registry, "crash", { startMs: 22, endMs: 500, machine: "n2" });
@@ -227,7 +227,7 @@ describe("the order of a link", () => {
     expect(atN1).toEqual([...[...Array(20).keys()].map(String), "reset"]);
   });
 
-  test("does not bind the second copy of a message: it may come after what was sent later", async () => {
+  test("does not apply to duplicates, which may arrive after later messages", async () => {
     const registry = worldHarness(MACHINES, {
       latency: { kind: "uniform", minMs: 1, maxMs: 50 },
       duplicate: 1,
@@ -243,7 +243,7 @@ describe("the order of a link", () => {
 });
 
 describe("a crash", () => {
-  test("breaks the connections, refuses what comes, and lets the next life receive again", async () => {
+  test("resets connections, rejects messages while down, and receives again after the restart", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash", { startMs: 100, endMs: 200, machine: "n2" });
     registry.at(150, () => registry.send("n1", "n2", "while down"));
@@ -260,7 +260,7 @@ describe("a crash", () => {
     expect(registry.env("n2").incarnation).toBe(2);
   });
 
-  test("tells nothing across a partition", async () => {
+  test("sends no reset across a partition", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "partition", {
       startMs: 50,
@@ -275,7 +275,7 @@ describe("a crash", () => {
     expect(registry.arrivals).toEqual([]);
   });
 
-  test("ends the timers of that life, and drops and counts what it still tries to do", async () => {
+  test("cancels the machine's timers, and drops and counts later calls of the dead incarnation", async () => {
     const registry = worldHarness(MACHINES);
     let ticks = 0;
     let woke = false;

@@ -53,7 +53,7 @@ async function reach(fault: Fault, machines: readonly string[]): Promise<Map<str
 }
 
 describe("a partition", () => {
-  test("majority-ring: each sees a majority, and no two the same one", async () => {
+  test("majority-ring: each machine reaches a majority, and no two reach the same one", async () => {
     for (const count of [4, 5, 6, 7, 9]) {
       const machines = machinesOf(count);
       const seen = await reach(drawn("majority-ring", count, count), machines);
@@ -91,7 +91,7 @@ describe("a partition", () => {
     for (const machine of fault.left) expect(seen.get(machine)).toEqual(new Set(fault.left));
   });
 
-  test("isolate-one and one-way cut off one of those that they may", () => {
+  test("isolate-one and one-way cut off one of the allowed machines", () => {
     const cutOff = (shape: Shape, targets: readonly string[]) =>
       new Set(Array.from({ length: 50 }, (_, seed) => drawn(shape, 5, seed, targets).left.join()));
     expect(cutOff("isolate-one", ["n2", "n4"])).toEqual(new Set(["n2", "n4"]));
@@ -99,7 +99,7 @@ describe("a partition", () => {
     expect(drawn("isolate-one", 5, 1, ["n3"]).right).toEqual(["n1", "n2", "n4", "n5"]);
   });
 
-  test("zone-outage: a whole zone sees itself and nobody else", async () => {
+  test("zone-outage: machines reach only their own zone", async () => {
     const zones = { east: ["n1", "n4"], west: ["n2", "n3", "n5"] };
     const lefts = new Set<string>();
     for (let seed = 0; seed < 20; seed++) {
@@ -115,12 +115,12 @@ describe("a partition", () => {
     expect(drawn("zone-outage", 5, 1).shape).toBe("halves");
   });
 
-  test("what too few machines cannot have is halves instead", () => {
+  test("falls back to halves if there are too few machines for its shape", () => {
     expect(drawn("majority-ring", 3, 1).shape).toBe("halves");
     expect(drawn("bridge", 2, 1).shape).toBe("halves");
   });
 
-  test("with a period it is cut for the first half of each, never beyond its end", () => {
+  test("with a period is active for the first half of each period, never past its end", () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 0, max: 5000 }),
@@ -150,7 +150,7 @@ describe("a partition", () => {
     [{ shape: "halves", left: ["n1"], right: ["n2"], bridge: "n3" }, ["bridge"]],
     [{ shape: "halves", left: ["n1"], right: ["n2"], periodMs: 1, endMs: 1_000_000 }, ["periodMs"]],
     [{ shape: "halves", left: ["n1"], right: ["n2"], periodMs: 10 }, []],
-  ])("%j is refused at %j", (fields, places) => {
+  ])("%j has validation problems at %j", (fields, places) => {
     const fault = partition.faultSchema.parse({ kind: "partition", startMs: 0, endMs: 100, ...fields });
     expect(partition.checkFault(fault).map(({ field }) => field)).toEqual(places);
   });

@@ -8,7 +8,7 @@ import type { World } from "../../../sim/engine/world/world.ts";
 
 const MACHINES = ["n1", "n2", "n3"];
 
-test("one machine after another is cut off, and at any time only one", () => {
+test("a rolling partition isolates one machine at a time, in turn", () => {
   let condition: LinkCondition | null = null;
   const network = {
     impose(_owner: object, imposed: LinkCondition) {

@@ -123,9 +123,9 @@ async function hold({ network: options, injuries, calls, speeches }: Drawn, seed
 
 const seed = fc.nat(1_000_000);
 
-describe("whatever happens to the network", () => {
+describe("on simulated sockets under random network faults", () => {
   testProperty([drawn(hindrance), seed], { seed: 20_261_220, numRuns: amount(60, 300) })(
-    "all that was said arrives once, in order, and nobody is cut off",
+    "all data arrives once and in order, and no connection closes",
     async (talks, chance) => {
       const { registry, pairs, failures } = await hold(talks, chance);
       expect(failures).toEqual([]);
@@ -138,7 +138,7 @@ describe("whatever happens to the network", () => {
   );
 
   testProperty([drawn(fc.oneof(hindrance, crash)), seed], { seed: 20_261_221, numRuns: amount(60, 300) })(
-    "and to machines, what arrives is what was said, from its beginning on",
+    "and crashes, the received data is a prefix of the sent data",
     async (talks, chance) => {
       const { registry, pairs } = await hold(talks, chance);
       for (const { far, said } of pairs) expect(said.startsWith(far?.text ?? "")).toBe(true);

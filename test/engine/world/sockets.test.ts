@@ -33,8 +33,8 @@ function cut(registry: WorldHarness, startMs: number, endMs: number, shape = "ha
   injure(registry, "partition", { startMs, endMs, shape, left: ["n1"], right: ["n2"] });
 }
 
-describe("a connection", () => {
-  test("has its bytes sent again after a partition, later and later", async () => {
+describe("a simulated TCP connection", () => {
+  test("retransmits with exponential backoff until a partition ends", async () => {
     const { registry, near, far } = await talk();
     cut(registry, 30, 3000);
     registry.at(100, () => say(near, "a"));
@@ -46,7 +46,7 @@ describe("a connection", () => {
     expect([near.closed, far.closed]).toEqual([undefined, undefined]);
   });
 
-  test("does not notice a partition in which nobody speaks", async () => {
+  test("survives a partition during which it is idle", async () => {
     const { registry, near, far } = await talk();
     cut(registry, 30, 60 * MINUTE_MS);
     registry.at(61 * MINUTE_MS, () => say(far, "still there?"));
@@ -54,7 +54,7 @@ describe("a connection", () => {
     expect(near.text).toBe("still there?");
   });
 
-  test("breaks when nothing was answered for as long as the operating system waits, on one side", async () => {
+  test("fails with ETIMEDOUT on the sender's side after the retransmission timeout", async () => {
     const { registry, near, far } = await talk();
     cut(registry, 30, 20 * MINUTE_MS);
     registry.at(100, () => say(near, "lost"));
@@ -66,7 +66,7 @@ describe("a connection", () => {
     expect(far.closed).toEqual({ atMs: 22 * MINUTE_MS + 2, problem: "ECONNRESET" });
   });
 
-  test("carries in one direction while only the other is cut, and breaks for want of answers", async () => {
+  test("delivers in the open direction of a one-way partition, then times out on both sides", async () => {
     const { registry, near, far } = await talk();
     cut(registry, 30, 20 * MINUTE_MS, "one-way");
     registry.at(100, () => say(far, "to n1"));
@@ -78,7 +78,7 @@ describe("a connection", () => {
   });
 
   test.each([1, 2, 3, 4])(
-    "is reset when the program there dies, after all it had sent (%i)",
+    "delivers the sent data and then ECONNRESET when the peer crashes (seed %i)",
     async (seed) => {
       const { registry, near, far } = await talk({ latency: { kind: "uniform", minMs: 1, maxMs: 4 } }, seed);
       registry.at(100, () => {
@@ -92,7 +92,7 @@ describe("a connection", () => {
     },
   );
 
-  test("stays open on one side when the other dies behind a partition, until it is used", async () => {
+  test("stays open after the peer crashes behind a partition, and is reset on the next write", async () => {
     const { registry, near } = await talk();
     cut(registry, 30, 1000);
     injure(registry, "crash", { machine: "n2", startMs: 100, endMs: 200 });
@@ -103,7 +103,7 @@ describe("a connection", () => {
     expect(near.closed).toEqual({ atMs: 3002, problem: "ECONNRESET" });
   });
 
-  test("waits for a machine that has lost its power, and is refused when that is back", async () => {
+  test("stays open while the peer has no power, and is reset once it is back", async () => {
     const { registry, near } = await talk();
     registry.at(100, () => registry.world.crash("n2", { isSilent: true }));
     registry.at(150, () => say(near, "anybody there?"));
@@ -114,7 +114,7 @@ describe("a connection", () => {
     expect(near.closed?.problem).toBe("ECONNRESET");
   });
 
-  test.each([1, 2, 3, 4])("loses nothing on a lossy network, but time (seed %i)", async (seed) => {
+  test.each([1, 2, 3, 4])("delivers all data on a lossy network, only later (seed %i)", async (seed) => {
     const { registry, near, far } = await talk({}, seed);
     injure(registry, "loss", { share: 0.5, startMs: 30, endMs: 2000 });
     const words = Array.from({ length: 100 }, (_, i) => `${i} `);
@@ -126,7 +126,7 @@ describe("a connection", () => {
     expect(far.pieces.at(-1)?.atMs).toBeLessThan(3300);
   });
 
-  test("is broken off soon after the network is fast again", async () => {
+  test("delivers delayed data and a reset soon after a slow link recovers", async () => {
     const { registry, near, far } = await talk();
     injure(registry, "slow-link", { factor: 1000, from: "n1", to: "n2", startMs: 30, endMs: 200 });
     registry.at(100, () => say(near, "the last words"));
@@ -136,7 +136,7 @@ describe("a connection", () => {
     expect(far.closed?.atMs).toBeLessThan(250);
   });
 
-  test("comes in other pieces than it was sent in", async () => {
+  test("splits and merges writes into different chunks", async () => {
     const { registry, near, far } = await talk();
     const words = Array.from({ length: 200 }, (_, i) => `frame ${i};`);
     for (const [i, word] of words.entries()) registry.at(100 + i, () => say(near, word));
@@ -148,7 +148,7 @@ describe("a connection", () => {
     expect(pieces.some((text) => text.split(";").length > 3)).toBe(true);
   });
 
-  test("has room for so much that nobody reads", async () => {
+  test("buffers 128 KiB for a paused reader, then applies backpressure", async () => {
     const { registry, near, far } = await talk();
     far.socket.pause();
     registry.at(100, () => near.socket.write(new Uint8Array(1_000_000)));
@@ -160,7 +160,7 @@ describe("a connection", () => {
   });
 });
 
-describe("whoever connects", () => {
+describe("connecting on a simulated socket", () => {
   async function reach(machine: string, prepare: (registry: WorldHarness) => void): Promise<unknown> {
     const registry = worldHarness(MACHINES);
     let result: unknown = "nothing";
@@ -174,7 +174,7 @@ describe("whoever connects", () => {
     return result;
   }
 
-  test("is refused where nobody listens, and where the program has died", async () => {
+  test("fails with ECONNREFUSED if nothing listens or the listener has crashed", async () => {
     expect(await reach("n2", () => {})).toMatchObject({ outcome: "ECONNREFUSED" });
     const dead = (registry: WorldHarness): void => {
       registry.at(1, () => serve(registry, "n2"));
@@ -183,7 +183,7 @@ describe("whoever connects", () => {
     expect(await reach("n2", dead)).toMatchObject({ outcome: "ECONNREFUSED" });
   });
 
-  test("hears nothing in a partition, and asks again until it is over or too long", async () => {
+  test("retries during a partition until it ends, or fails with ETIMEDOUT", async () => {
     const cutUntil = (endMs: number) => (registry: WorldHarness) => {
       registry.at(1, () => serve(registry, "n2"));
       cut(registry, 2, endMs);
@@ -193,11 +193,11 @@ describe("whoever connects", () => {
     expect(await reach("n2", cutUntil(200_000))).toMatchObject({ outcome: "ETIMEDOUT" });
   });
 
-  test("learns that nobody has the name", async () => {
+  test("fails with ENOTFOUND for an unknown name", async () => {
     expect(await reach("n3", () => {})).toMatchObject({ outcome: "ENOTFOUND" });
   });
 
-  test("reaches its own machine whatever happens to the network", async () => {
+  test("to the own machine succeeds despite a network fault", async () => {
     const clogged = (registry: WorldHarness): void => {
       registry.at(1, () => serve(registry, "n1"));
       injure(registry, "clog", { machine: "n1", startMs: 2, endMs: 100_000 });
@@ -207,7 +207,7 @@ describe("whoever connects", () => {
   });
 });
 
-test("a port is taken until its listener is closed, or its machine dies", async () => {
+test("listen fails for a used port or a foreign address, and a crash frees the port", async () => {
   const registry = worldHarness(MACHINES);
   const at = { address: "0.0.0.0", port: PORT };
   registry.at(1, () => {

@@ -37,7 +37,7 @@ testProperty([
   fc.array(change),
   fc.double({ min: 0, max: 1, maxExcluded: true, noNaN: true }),
 ])(
-  "a file is what was written, and after a crash what was synced, or a beginning of the newest",
+  "a simulated file returns what was written, and a crash loses only unsynced changes",
   (before, after, luck) => {
     const file = create();
     let expected: Buffer = Buffer.alloc(0);

@@ -23,7 +23,7 @@ test("a file's sync covers its creation, and only its folder's sync covers a ren
   expect(await namesAfter("/a")).toEqual(["state", "unsynced"]);
 });
 
-test("without the rule, any sync covers all names", async () => {
+test("without strict syncs, any sync makes all creations and renames durable", async () => {
   expect(await namesAfter("/a/state", false)).toEqual(["state", "unsynced"]);
 });
 

@@ -50,7 +50,7 @@ async function clocks(uptimesMs: Readonly<Record<string, number>> | undefined, c
   return seen.toSorted(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0));
 }
 
-test("by default all clocks count from the start of the run, in whatever life", async () => {
+test("by default, monotonic clocks count from the start of the run, even after a restart", async () => {
   expect(await clocks(undefined)).toEqual([
     ["n1@1", 0, 0],
     ["n1@1", 50, 50],
@@ -61,7 +61,7 @@ test("by default all clocks count from the start of the run, in whatever life", 
   ]);
 });
 
-test("machines may have been up, and then later lives count anew; walls and waits are as ever", async () => {
+test("with uptimes, a monotonic clock starts at the uptime, and at 0 after a restart", async () => {
   expect(await clocks({ n1: 5000.25 })).toEqual([
     ["n1@1", 0, 5000.25],
     ["n1@1", 50, 5050.25],
@@ -72,7 +72,7 @@ test("machines may have been up, and then later lives count anew; walls and wait
   ]);
 });
 
-test("while clocks stand still, timers wait and a new life sees the time at which they stopped", async () => {
+test("while clocks are frozen, timers wait and a restarted machine sees the frozen time", async () => {
   expect((await clocks(undefined, 49.5)).slice(0, 2)).toEqual([
     ["n1@1", 0, 0],
     ["n1@1", 50.5, 50.5],

@@ -6,7 +6,7 @@ import { checkOptions } from "./options.ts";
 
 fuzz(COMPONENT_FUZZERS, 10);
 
-test("every case of the options, one by one", () => {
+test("the options fuzzer passes each of its cases", () => {
   const clock = createControlledClock();
   let count = 1;
   for (let place = 0; place < count; place++) {

@@ -4,7 +4,7 @@ import { type Act, judgeRace, type Race } from "../../../sim/cache/fuzzers/model
 
 const span = (fromMs: number, untilMs: number) => ({ fromMs, untilMs });
 
-test("a value is there until its earliest end, and gone from its latest", () => {
+test("the model has a value as present before its earliest expiry and absent after its latest", () => {
   const model = createModel(() => 5);
   model.write("k", "v", 100, span(10, 20));
   const presences = [span(20, 103), span(20, 104), span(120, 130), span(121, 130)];
@@ -17,7 +17,7 @@ test("a value is there until its earliest end, and gone from its latest", () => 
   expect(model.presenceOf("other", span(20, 21))).toBe("absent");
 });
 
-test("a touch never shortens a time to live, and a step back of the clocks delays only its latest end", () => {
+test("in the model, a touch never shortens a TTL, and a clock step back delays only the latest expiry", () => {
   const model = createModel(() => 0);
   model.write("k", "v", 100, span(0, 0));
   model.extend("k", 10, span(5, 5));
@@ -88,6 +88,6 @@ test.each<[string, Partial<Race>, string | null]>([
     { isOnce: true, loads: [first, act("b", "two", 30, 100)] },
     "b called the loader 30 ms after a had done so",
   ],
-])("a race in which %s", (_, race, problem) => {
+])("judgeRace gives the expected result when %s", (_, race, problem) => {
   expect(judgeRace({ ...calm, ...race })).toBe(problem);
 });

@@ -60,19 +60,19 @@ test.each<[string, Fuzzer, Lie, RegExp]>([
     }),
     /was undefined/,
   ],
-])("a check notices a cache that %s", async (_, check, lie, problem) => {
+])("a fuzzer catches a cache that %s", async (_, check, lie, problem) => {
   notify(lie);
   expect(await firstProblem(check, TRIES, problem)).toMatch(problem);
 });
 
-test("a check notices a node that takes the end of one load for the end of all", async () => {
+test("a fuzzer catches a node that treats the end of one load as the end of all loads", async () => {
   vi.spyOn(StartTimes.prototype, "remove").mockImplementation(function (this: StartTimes) {
     (this as unknown as { sinceMs: number[] }).sinceMs.fill(Number.POSITIVE_INFINITY);
   });
   expect(await firstProblem(checkSlowLoads, TRIES)).toMatch(/found it afterwards/);
 });
 
-test("a check notices a node whose loads hold deletions back for ever", async () => {
+test("a fuzzer catches a node whose loads keep tombstones from ever being removed", async () => {
   vi.spyOn(StartTimes.prototype, "remove").mockImplementation(() => {});
   expect(await firstProblem(checkSlowLoads, TRIES)).toMatch(/took room/);
 });

@@ -18,7 +18,7 @@ const DRAWS = 20;
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("members that keep their old zones are noticed", async () => {
+test("the membership fuzzers catch members that keep their old zones", async () => {
   const { membersAfter } = configuration;
   vi.spyOn(configuration, "membersAfter").mockImplementation((before, ...rest) =>
     membersAfter(before, ...rest).map(
@@ -29,7 +29,7 @@ test("members that keep their old zones are noticed", async () => {
   expect(await firstProblem(checkChangedZones, DRAWS)).toMatch(/has the members/);
 });
 
-test("a node that does not take its declarations back is noticed", async () => {
+test("a fuzzer catches a node that never retracts declaring a silent peer's incarnation over", async () => {
   const any = createIncarnations({ deref: () => ({ incarnations: new Map() }) } as never, new Set());
   const all: Incarnations = Object.getPrototypeOf(any);
   vi.spyOn(all, "declareOver").mockImplementation(function (this: Incarnations, node, end) {
@@ -38,7 +38,7 @@ test("a node that does not take its declarations back is noticed", async () => {
   expect(await firstProblem(checkSilentNodes, DRAWS)).toMatch(/did not take its word back/);
 });
 
-test("a comparison that ends at a record without room is noticed", async () => {
+test("a fuzzer catches anti-entropy that stops at the first record a full node cannot store", async () => {
   const send = Reflect.get(TreeSession.prototype, "send");
   vi.spyOn(TreeSession.prototype, "send").mockImplementation(function (this: TreeSession) {
     if (Reflect.get(this, "isWhole") === true) send.call(this);
@@ -47,7 +47,7 @@ test("a comparison that ends at a record without room is noticed", async () => {
   expect(await firstProblem(checkComparisonOnFullNode, DRAWS)).toMatch(/which had room/);
 });
 
-test("a pull that counts records without room is noticed", async () => {
+test("a fuzzer catches a handover that counts records a full node could not store", async () => {
   const send = Reflect.get(PullSession.prototype, "send");
   vi.spyOn(PullSession.prototype, "send").mockImplementation(function (this: PullSession) {
     this.isWhole = true;

@@ -261,7 +261,7 @@ const LIES: readonly (readonly [name: FuzzerName, lie: Lie, problem: string])[] 
   ],
 ];
 
-test("idle-nodes notices a cache that waits in the foreground", async () => {
+test("idle-nodes catches a cache whose timer keeps the process alive", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     void setup?.clock?.sleep(ms(10_000));
     return openCache(setup);
@@ -269,7 +269,7 @@ test("idle-nodes notices a cache that waits in the foreground", async () => {
   expect(await firstProblem(NAMED_FUZZERS["idle-nodes"], DRAWS)).toContain("a timer kept the process alive");
 });
 
-test("counted-repairs notices a cache that reports nothing under way", async () => {
+test("counted-repairs catches a cache that reports no work in progress", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     const usual = setup?.policy as Policy;
     const create: Policy["create"] = (kit) =>
@@ -280,7 +280,7 @@ test("counted-repairs notices a cache that reports nothing under way", async () 
 });
 
 for (const [name, lie, problem] of LIES) {
-  test(`${name} notices a cache that lies`, async () => {
+  test(`the fuzzer ${name} catches a cache that returns wrong results`, async () => {
     lieWith(lie);
     expect(await firstProblem(NAMED_FUZZERS[name], DRAWS)).toContain(problem);
   });

@@ -6,7 +6,7 @@ import { readSettings } from "./settings.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("a failure shrinks: a histogram that caps durations at one second is shown with one microsecond more", async () => {
+test("a failure of a histogram capped at 1 s shrinks to a single sample of 1000.001 ms", async () => {
   const record = Reflect.get(Histogram.prototype, "record");
   vi.spyOn(Histogram.prototype, "record").mockImplementation(function (this: Histogram, durationMs) {
     record.call(this, Math.min(durationMs, 1000));
@@ -16,7 +16,7 @@ test("a failure shrinks: a histogram that caps durations at one second is shown 
   expect(failure?.shrunk).toBe("the longest of 0, 0, 0, 1000.001 ms was told as 1000 ms");
 });
 
-test("the seed and the number of a failing run repeat it", async () => {
+test("a fuzzing failure is reproduced from its seed and run number", async () => {
   const rare = (pick: (count: number) => number) => (pick(50) === 7 ? `failed with ${pick(1000)}` : null);
   const failure = await findFailure(rare, { seed: 3, runs: 1000 });
   expect(failure).toMatchObject({ shrunk: "failed with 0" });

@@ -19,19 +19,19 @@ function run(source: string, ...calls: readonly (readonly unknown[])[]): readonl
   return [results, never.map(({ code: text, outcome }) => `${text}: ${outcome}`)];
 }
 
-describe("the conditions of code", () => {
-  it("are comparisons, which also can be equal", () => {
+describe("condition coverage instrumentation", () => {
+  it("reports the outcomes that a comparison or Math.min never had", () => {
     expect(run("(a, b) => (a < b ? 1 : 2)", [1, 2], [3, 2])).toEqual([[1, 2], ["a < b: equal"]]);
     expect(run("(a, b) => Math.min(a, b)", [1, 2], [2, 2])).toEqual([[1, 2], ["Math.min(a, b): more"]]);
   });
 
-  it("leave out what cannot be", () => {
+  it("omits impossible outcomes", () => {
     const source =
       "(list) => { let sum = 0; for (let i = 0; i < list.length; i++) sum += i; return list.length > 0; }";
     expect(run(source, [[1]])).toEqual([[true], ["list.length > 0: equal"]]);
   });
 
-  it("are tests and their parts", () => {
+  it("reports uncovered outcomes of each part of a boolean expression", () => {
     const source = "(a, b) => { if (a && b !== 1) return true; return !a || b; }";
     expect(run(source, [1, 2], [0, 3])).toEqual([
       [true, true],
@@ -39,7 +39,7 @@ describe("the conditions of code", () => {
     ]);
   });
 
-  it("are what may be missing, and how many items there are", () => {
+  it("reports a ?? fallback and an empty loop that never occurred", () => {
     const source = "(list) => { let sum = 0; for (const each of list ?? []) sum += each; return sum; }";
     expect(run(source, [[1]], [[1, 2]])).toEqual([
       [1, 3],
@@ -47,7 +47,7 @@ describe("the conditions of code", () => {
     ]);
   });
 
-  it("are listed once if nothing reaches them", () => {
+  it("reports an unreached condition once", () => {
     expect(run("(a) => (a ? 1 : a > 2 ? 3 : 4)", [1])).toEqual([[1], ["a: false", "a > 2: reached"]]);
   });
 });

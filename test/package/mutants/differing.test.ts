@@ -7,7 +7,7 @@ function stepOf({ row, seed }: HuntRun, fingerprint: string, asked: readonly num
   return { ...run, fingerprint, asked };
 }
 
-test("runs that got to the changed code are compared, one of each scenario first", async () => {
+test("only runs that reached the mutant are compared with the original, one per scenario first", async () => {
   const made: string[] = [];
   const compare = createComparison((task, onStep) => {
     for (const run of task.type === "repeat" ? task.runs : []) {

@@ -16,27 +16,27 @@ function withEach(source: string, ...given: unknown[]): Record<string, unknown> 
 }
 
 describe("instrument", () => {
-  test("With no mutant on, the code does what it did", () => {
+  test("keeps the code's behaviour when no mutant is enabled", () => {
     const source =
       "export default (a, b) => { let n = 0; if (a < b && !a) n += [a, b].filter(Boolean).length; return n ?? b; }";
     expect(load(source, null)(0, 2)).toBe(1);
     expect(load(source, null)(3, 2)).toBe(0);
   });
 
-  test("A comparison is off by one, or turned around", () => {
+  test("mutates < to <= and to >=", () => {
     expect(withEach("export default (a, b) => a < b", 2, 2)).toEqual({ "a <= b": true, "a >= b": true });
   });
 
-  test("A branch is always or never taken", () => {
+  test("mutates an if condition to true and to false", () => {
     const source = "export default (a) => { if (a) return 1; return 2; }";
     expect(withEach(source, 0)).toEqual({ true: 1, false: 2 });
   });
 
-  test("A statement is left out", () => {
+  test("mutates a statement by removing it", () => {
     expect(withEach("export default (list) => { list.push(1); return list.length; }", [])).toEqual({ "": 0 });
   });
 
-  test("An operator changes only its own operands, whatever stands around it", () => {
+  test("preserves precedence when it mutates an operator", () => {
     expect(withEach("export default (a, b, c) => a ?? b ?? c", null, null, 3)).toEqual({
       "a ?? b && c": null,
       "a && b": 3,
@@ -47,7 +47,7 @@ describe("instrument", () => {
     });
   });
 
-  test("Types, texts, names and optional chains stay valid", () => {
+  test("does not mutate types, string concatenation, names or optional chains", () => {
     const source = [
       "import type { A } from './a.ts';",
       "const name = 1;",

@@ -27,7 +27,7 @@ function patchOf(file: string, from: string, to: string, name = "mistake"): stri
 const hunt = (patch: string, seconds = 60) =>
   promisify(execFile)(process.execPath, ["dist/test/mutants/patches.js", "--seconds", `${seconds}`, patch]);
 
-test("a mistake in a patch with a commit message is found, and the source stays as it is", async () => {
+test("a bug in a patch with a commit message is found, and the source file is left unchanged", async () => {
   const file = "src/base/record.ts";
   const source = readFileSync(file, "utf8");
   const newer = "compareVersions(candidate.version, held.version)";
@@ -40,7 +40,7 @@ test("a mistake in a patch with a commit message is found, and the source stays 
   expect(readFileSync(file, "utf8")).toBe(source);
 });
 
-test("a patch that breaks no promise is compared with the cache as it is, also if it changes only a constant", async () => {
+test("a patch that changes a constant without breaking a guarantee is reported as noticed, not found", async () => {
   const { stdout } = await hunt(patchOf("src/base/options.ts", "healthMs: 2000", "healthMs: 500"), 30);
   expect(stdout).toMatch(
     /^mistake\.diff {2}NOT FOUND in [\d.]+ s; noticed: another run after [\d.]+ s \(.+, .+, seed \d+\)\n/,
@@ -48,14 +48,14 @@ test("a patch that breaks no promise is compared with the cache as it is, also i
   expect(stdout).toMatch(/\n\n0 of 1 found, and 1 noticed\n$/);
 });
 
-test("a patch of something else is refused", async () => {
+test("a patch outside src/ and packages/*/src is rejected", async () => {
   await expect(hunt(patchOf("README.md", "cache", "cash"))).rejects.toMatchObject({
     code: 2,
     stderr: expect.stringMatching(/changes of src\/ or packages\/\*\/src, got README\.md\n$/) as unknown,
   });
 });
 
-test("a patch that no longer fits is refused", async () => {
+test("a patch that no longer applies is rejected", async () => {
   const patch = patchOf("src/base/record.ts", "candidate", "other");
   writeFileSync(patch, readFileSync(patch, "utf8").replace("candidate", "what was there before"));
   await expect(hunt(patch)).rejects.toMatchObject({
@@ -66,7 +66,7 @@ test("a patch that no longer fits is refused", async () => {
   });
 });
 
-test("patches are hunted together, and one that no switch can choose is hunted alone", async () => {
+test("patches are tested together, except one that cannot be toggled at run time", async () => {
   const file = "src/base/record.ts";
   const newer = "compareVersions(candidate.version, held.version)";
   const patches = [

@@ -3,7 +3,7 @@ import { scoreText } from "../../mutants/score.ts";
 
 const place = { column: 1, from: "a < b", to: "a <= b", where: null, seconds: 1 };
 
-test("The score has the share found by folder, files that are hardly reached, and what broke no promise", () => {
+test("the mutation score lists rates by folder, barely reached files and surviving mutants", () => {
   const text = scoreText({
     seed: 1,
     limit: 10,

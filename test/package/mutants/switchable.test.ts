@@ -45,7 +45,7 @@ const PATCHES: readonly (readonly Edit[])[] = [
   ],
 ];
 
-test("the code does what it did with no patch on, and what a patch makes of it with that one on", () => {
+test("switchable code behaves as the original with no patch on, and as patched with one on", () => {
   const code = withSwitches(SOURCE, switched(PATCHES));
   expect(resultOf(code)).toBe(-14);
   const results = PATCHES.map((_, number) => resultOf(code, [number]));
@@ -53,12 +53,12 @@ test("the code does what it did with no patch on, and what a patch makes of it w
   expect(results).toEqual([-8, 186, 4, 6, -3.5, -51]);
 });
 
-test("patches of different places work together", () => {
+test("patches at different places can be enabled together", () => {
   const code = withSwitches(SOURCE, switched(PATCHES));
   expect(resultOf(code, [0, 1, 5])).toBe((100 - 20 + 6) * 3);
 });
 
-test("a patch that replaces what another one changes is its rival", () => {
+test("rivalsOf pairs patches whose changes overlap", () => {
   expect(rivalsOf(switched(PATCHES.slice(0, 4)))).toEqual([[2, 3]]);
 });
 
@@ -66,6 +66,6 @@ test.each<Edit>([
   ["LIMIT = 3", "LIMIT = 4"],
   ["const LIMIT", 'import "other";\nconst LIMIT'],
   ["(list)", "async (list)"],
-])("no switch chooses between %s and %s", (...edit) => {
+])("changing %s to %s cannot be toggled at run time", (...edit) => {
   expect(replacementsOf(SOURCE, edited([edit]), "f.js")).toBeNull();
 });

@@ -48,7 +48,7 @@ test("each patch is found at the time of its first failing run, and none after t
   });
 });
 
-test("a patch that ends the process is found", async () => {
+test("a patch that kills the process counts as found", async () => {
   const { missed } = await hunt((_, on) => (on.includes(4) ? "dies" : null));
   expect(missed).toEqual([0, 1, 2, 3, 5]);
 });
@@ -58,14 +58,14 @@ test("patches that break something only together are not found", async () => {
   expect(found).toEqual({});
 });
 
-test("rivals take turns, so that neither hides the other", async () => {
+test("overlapping patches are enabled in turn, so that neither hides the other", async () => {
   const isHidden = (on: readonly number[]): boolean => on.includes(0);
   const breaks = (_: number, on: readonly number[]) => (on.includes(1) && !isHidden(on) ? "broken" : null);
   expect(Object.keys((await hunt(breaks)).found)).toEqual([]);
   expect(Object.keys((await hunt(breaks, [[0, 1]])).found)).toEqual(["1"]);
 });
 
-test("a run that fails without any patch counts for none", async () => {
+test("the search throws if a run fails without any patch", async () => {
   await expect(hunt((seed) => (seed === 2 ? "broken" : null))).rejects.toThrow(
     "without a patch: broken (s, p, seed 2). Repair that first",
   );

@@ -28,14 +28,14 @@ const BRANCHES = `export default (n) => {
   }
 };`;
 
-test("code tells when it gets to a statement, and does what it did", () => {
+test("instrumented code counts hits of a watched statement and returns the same result", () => {
   expect(call(BRANCHES, [3], 1)).toEqual([[1, 2], 1]);
   expect(call(BRANCHES, [3], 0)).toEqual(["none", 0]);
   expect(call(BRANCHES, [7], 0)).toEqual(["none", 1]);
   expect(call(BRANCHES, [7], 1)).toEqual([[1, 2], 0]);
 });
 
-test("code tells when it gets to what an arrow function returns", () => {
+test("instrumented code counts hits of an arrow function's expression body", () => {
   expect(call(BRANCHES, [10], 1)).toEqual([[1, 2], 2]);
 });
 

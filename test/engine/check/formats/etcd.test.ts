@@ -54,7 +54,7 @@ const verdictOf = async (...operations: Parameters<typeof report>) => {
   return typeof checked === "string" ? checked : checked.verdict;
 };
 
-test("each answer of etcd must have the revision and the values of its moment", async () => {
+test("an etcd range response must have the revision and values current at its time", async () => {
   const written = [put("x", "1"), done(2)] as [object, object];
   expect(await verdictOf(written, [range("x"), found(2, ["x", "1", 2])])).toBe("linearizable");
   expect(await verdictOf(written, [range("x"), found(2)])).toBe("violation");
@@ -65,7 +65,7 @@ test("each answer of etcd must have the revision and the values of its moment", 
   expect(await verdictOf(written, more, [all, found(3, ["y", "2", 3])])).toBe("violation");
 });
 
-test("transactions go on only if their conditions are met", async () => {
+test("an etcd transaction whose conditions hold must take its success branch", async () => {
   const Conditions = [{ Key: "x", ExpectedRevision: 2 }];
   const guarded = txn([step("put", "x", "2")], { Conditions, OperationsOnFailure: [step("range", "x")] });
   const pair = { Key: "x", Value: { Value: "1" }, ModRevision: 2 };
@@ -74,7 +74,7 @@ test("transactions go on only if their conditions are met", async () => {
   expect(await verdictOf([put("x", "1"), done(2)], [guarded, refused])).toBe("violation");
 });
 
-test("a lease takes its keys with it, whatever the length of its number", async () => {
+test("revoking an etcd lease deletes its keys, even with a 19-digit lease id", async () => {
   const LeaseID = "7587890123456789012";
   const text = report(
     [{ ...EMPTY, Type: "leaseGrant", LeaseGrant: { LeaseID } }, { Revision: 1 }],
@@ -85,7 +85,7 @@ test("a lease takes its keys with it, whatever the length of its number", async 
   expect(await check(text)).toMatchObject({ verdict: "linearizable", model: "etcd" });
 });
 
-test("a request without an answer may have happened, where others leave room for it", async () => {
+test("a failed etcd request may have taken effect only if a revision is unaccounted for", async () => {
   const lost = [put("x", "2"), failed] as [object, object];
   const first = [put("x", "1"), done(2)] as [object, object];
   expect(await verdictOf(first, lost, [range("x"), found(2, ["x", "1", 2])])).toBe("linearizable");
@@ -95,7 +95,7 @@ test("a request without an answer may have happened, where others leave room for
   );
 });
 
-test("what watchers saw tells which unanswered requests took place", async () => {
+test("etcd watch events determine which failed requests took effect", async () => {
   const operations = report(
     [put("x", "1"), done(2)],
     [txn([step("delete", "x")]), failed],
@@ -112,7 +112,7 @@ test("what watchers saw tells which unanswered requests took place", async () =>
   expect(await check(`${operations}\n${watched("y")}`)).toMatchObject({ verdict: "violation" });
 });
 
-test("older reports have the fields of all operations in one, and errors without a text", async () => {
+test("reads the older etcd report format, with merged operation fields and empty errors", async () => {
   const OperationsOnSuccess = [{ Type: "put", Key: "x", Value: { Value: "1", Hash: 0 }, LeaseID: 0 }];
   const old = { Type: "txn", Txn: { OperationsOnSuccess } };
   const listed = {
@@ -124,13 +124,13 @@ test("older reports have the fields of all operations in one, and errors without
   expect(await verdictOf([old, { ...done(2), Err: null }], [listed, none])).toBe("violation");
 });
 
-test("an operation without a response is refused, and not taken for right", async () => {
+test("rejects an etcd operation without an Output field", async () => {
   expect(await check(JSON.stringify({ ClientId: 1, Input: range("x"), Call: 1, Return: 2 }))).toBe(
     "1: no Output field (etcd's response)",
   );
 });
 
-test("long values are compared by their hashes, and what is no request is refused with its line", async () => {
+test("compares long etcd values by hash, and rejects an unknown request type with its line", async () => {
   const long = "a value with more than twenty characters";
   const read = { Range: { KVs: [{ Key: "x", Value: { Hash: 560_566_448 }, ModRevision: 2 }], Count: 1 } };
   const checked = await verdictOf([put("x", long), done(2)], [range("x"), { ...read, Revision: 2 }]);
@@ -141,7 +141,7 @@ test("long values are compared by their hashes, and what is no request is refuse
   );
 });
 
-test("a request without an answer may have written a value that others wrote too", async () => {
+test("a failed etcd put may have written the same value as another put", async () => {
   const before: [object, object][] = [
     [put("x", "1"), done(2)],
     [put("x", "1"), failed],
@@ -150,7 +150,7 @@ test("a request without an answer may have written a value that others wrote too
   expect(await verdictOf(...before, [range("x"), found(3, ["x", "2", 3])])).toBe("violation");
 });
 
-test("a read may ask for a revision of the past, and for none that is yet to come", async () => {
+test("an etcd read may request a past revision, but not a future one", async () => {
   const before: [object, object][] = [
     [put("x", "1"), done(2)],
     [put("x", "2"), done(3)],
@@ -163,7 +163,7 @@ test("a read may ask for a revision of the past, and for none that is yet to com
   );
 });
 
-test("an answer without results does not say that its request made the revision", async () => {
+test("a partial etcd response does not imply that its request created the revision", async () => {
   const partial = { PartialResponse: true, Revision: 3 };
   const remove = txn([step("delete", "x")]);
   const operations: [object, object][] = [
@@ -175,7 +175,7 @@ test("an answer without results does not say that its request made the revision"
   expect(await verdictOf([put("y", "1"), done(2)], [remove, partial])).toBe("violation");
 });
 
-test("numbers may be written as texts, as the JSON of etcd's own gateway has them", async () => {
+test("reads etcd numbers written as strings, as the JSON gateway emits them", async () => {
   const quoted = (revision: number) =>
     report([put("x", "1"), done(2)], [range("x"), found(revision, ["x", "1", 2])]).replaceAll(
       /: (\d+)/g,

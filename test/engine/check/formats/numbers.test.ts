@@ -26,10 +26,10 @@ test.each([
   ["-9007199254740993N", "-9007199254740993N"],
   ["9007199254740993.0M", "9007199254740993N"],
   ["0.10000000000000000001M", "0.10000000000000000001M"],
-])("%s of Clojure is read as %s", (text, value) => {
+])("the Clojure number %s is parsed as %s", (text, value) => {
   expect(parseEdn(`[${text} 0]`, 1)).toEqual([value, 0]);
 });
 
-test.each(["1/0", "2r2", "99r1", "1.2.3", "1E999999999M"])("%s is refused", (text) => {
+test.each(["1/0", "2r2", "99r1", "1.2.3", "1E999999999M"])("the invalid number %s is rejected", (text) => {
   expect(() => parseEdn(text, 1)).toThrow("invalid EDN value");
 });

@@ -26,7 +26,7 @@ const brief = ({ process, f, key, input, output, result, callAt, returnAt }: Rec
 const log = (...lines: string[]) =>
   lines.map((line) => `INFO  jepsen.util - ${line.replaceAll(" ", "\t")}\n`).join("");
 
-describe("the log of Jepsen", () => {
+describe("a Jepsen log", () => {
   test("is read as calls and returns, in the order of its lines", async () => {
     const text = [
       "INFO  jepsen.core - Worker 1 starting",
@@ -48,7 +48,7 @@ describe("the log of Jepsen", () => {
     ]);
   });
 
-  test("of many keys at once has pairs for values", async () => {
+  test("with [key, value] pairs is read as operations on separate keys", async () => {
     const text = log(
       '0 :invoke :read ["a",nil]',
       "1 :invoke :cas [7,[1,2]]",
@@ -84,7 +84,7 @@ describe("the log of Jepsen", () => {
     ],
     ["what was copied from one", operations.map((line) => `${line.replaceAll("\t", "   ")}\n`)],
     ["history.txt", operations.map((line) => `${line}\n`)],
-  ])("may be %s", async (_, lines) => {
+  ])("is parsed in the form of %s", async (_, lines) => {
     expect((await read(lines.join(""))).map(brief)).toEqual(
       ["0 write null 3 3 ok 0..2", "1 read null null 3 ok 1..3"].map((line, index) =>
         index === 0 ? line.replace("0..2", "0..1") : line.replace("1..3", "2..3"),
@@ -92,12 +92,12 @@ describe("the log of Jepsen", () => {
     );
   });
 
-  test.each(['"till 2"', "till 2", "кассир-2", "10.0.0.2:5000"])("has a client called %s", async (name) => {
+  test.each(['"till 2"', "till 2", "кассир-2", "10.0.0.2:5000"])("may name a client %s", async (name) => {
     const [client] = await read(operations.map((line) => `${line.replace(/^\d/, name)}\n`).join(""));
     expect(client?.process).toBe(name.replaceAll('"', ""));
   });
 
-  test("has entries of many lines, errors, named clients and a nemesis in between", async () => {
+  test("may contain multi-line entries, stack traces, named clients and nemesis events", async () => {
     const text = [
       "$ lein run test",
       "2025-03-01 10:00:00,001{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:",
@@ -139,12 +139,12 @@ describe("the log of Jepsen", () => {
     ["a line that was cut off", `${log("0 :invoke :read nil")}INFO  jepsen.util - 0\t:o`, "2:1 cut off"],
     ["a value that was cut off", log("0 :invoke :cas [1"), "1:3 cut off: the value is not complete"],
     ["a foreign line", `${log("0 :invoke :read nil")}hello\nworld\n`, "2:1 expected a line of Jepsen's log"],
-  ])("is refused for %s, with the line", async (_, text, problem) => {
+  ])("is rejected for %s, with the line number", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
   });
 });
 
-describe("EDN", () => {
+describe("an EDN history", () => {
   const expected = ["0 write null 3 3 ok 0..2", "1 read null null 3 ok 1..3"];
   const lines = [
     "{:process 0, :type :invoke, :f :write, :value 3, :index 0}",
@@ -176,11 +176,11 @@ describe("EDN", () => {
         '{:process "killer", :type :info, :f :kill, :value 3/2}',
       ].join("\n"),
     ],
-  ])("may be %s", async (_, text) => {
+  ])("is parsed when written as %s", async (_, text) => {
     expect((await read(text)).map(brief)).toEqual(expected);
   });
 
-  test("has all kinds of values, of which keywords and symbols are texts", async () => {
+  test("may contain every EDN value type, with keywords and symbols read as strings", async () => {
     const value =
       '[nil true -2 +3 1.5 2e3 4N 5M :a/b c "x\\n\\"}" \\a {:k [1], "l" 2} #{1} #inst "z" #_ 9 ()]';
     const [operation] = await read(`{:process 0 :type :invoke :f :add :value ${value}}`);
@@ -204,7 +204,7 @@ describe("EDN", () => {
     ]);
   });
 
-  test("has sets, whose members are in no order", async () => {
+  test("has its sets normalized, so that member order does not matter", async () => {
     const inputOf = async (value: string) =>
       (await read(`{:process 0 :type :invoke :f :write :value ${value}}`))[0]?.input;
     expect(await inputOf("#{10 9 :a #{2 1}}")).toEqual(await inputOf("#{#{1 2} :a 9 10}"));
@@ -212,7 +212,7 @@ describe("EDN", () => {
     expect(await inputOf("[10 9]")).toEqual([10, 9]);
   });
 
-  test("has clients with names, and times with more digits than numbers hold", async () => {
+  test("may have named clients and timestamps beyond double precision", async () => {
     const at = (ns: string) => `:time 17000000000000${ns}`;
     const text = `{:process "till-2" :type :invoke :f :read ${at("00100")}}
       {:process :shop/a :type :invoke :f :read ${at("00200")}} {:process "till-2" :type :ok :f :read :value 3/2 ${at("00450")}}`;
@@ -225,7 +225,7 @@ describe("EDN", () => {
     ]);
   });
 
-  test("does not read what an answer returns until somebody asks for it", async () => {
+  test("may contain a printed Clojure object as the result of a write, but not of a read", async () => {
     const text = (f: string) =>
       `{:process 0 :type :invoke :f ${f}} {:process 0 :type :ok :f ${f} :value #object[shop.Row 0x1f "r"]}`;
     const check = async (f: string) => await checkBytes(bytes(text(f)), "h", {});
@@ -235,7 +235,7 @@ describe("EDN", () => {
     });
   });
 
-  test("cannot reach a prototype", async () => {
+  test("cannot pollute a prototype through a __proto__ key", async () => {
     const [operation] = await read('{:process 0 :type :invoke :f :add :value {"__proto__" {"polluted" 1}}}');
     expect(Object.hasOwn(operation?.input as object, "__proto__")).toBe(true);
     expect(({} as { polluted?: number }).polluted).toBeUndefined();
@@ -264,12 +264,12 @@ describe("EDN", () => {
     ["a negative time", "{:process 0 :type :invoke :f :read :time -1}", "1:1 :time must be"],
     ["a value that is none", "{:process 0 :type :invoke :f :add :value 1x}", 'invalid EDN value: "1x"'],
     ["a map that is skipped", "{:process 0 :type :invoke :f :read}\n#_{:process 1}", "2:1 expected a map"],
-  ])("is refused for %s, with the line", async (_, text, problem) => {
+  ])("is rejected for %s, with the line number", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
   });
 });
 
-describe("events as JSON", () => {
+describe("history events in JSON", () => {
   const events = [
     { process: 0, type: "invoke", f: "write", value: 3, time: 1000, index: 0 },
     { process: "nemesis", type: "info", f: "kill", value: { at: "long" } },
@@ -310,7 +310,7 @@ describe("events as JSON", () => {
       '{"history":[]}',
       "1:1 JSON, but not in a known history format: expected events with process, type",
     ],
-  ])("are refused for %s", async (_, text, problem) => {
+  ])("are rejected for %s", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
   });
 });
@@ -320,7 +320,7 @@ describe("Porcupine's operations", () => {
   const get =
     '{"client_id":1,"input":{"op":"get","key":"x"},"call":190,"output":{"value":"4"},"return":9223372036854775807}';
 
-  test("are placed by their times, in any order and in a list or not", async () => {
+  test("are ordered by timestamp, whether given as lines or as an array", async () => {
     for (const text of [`${get}\n${put}\n`, `[${get}, ${put}]`]) {
       expect((await read(text)).map(brief)).toEqual([
         '0 put x "3" null ok 0..2',
@@ -346,16 +346,16 @@ describe("Porcupine's operations", () => {
       "1:1 expected an Output with Value alone",
     ],
     ["no return", put.replace('"Return"', '"End"'), "1:1 no Return, a time"],
-  ])("are refused for %s", async (_, text, problem) => {
+  ])("are rejected for %s", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
   });
 });
 
-describe("JSON Lines", () => {
+describe("operations in JSON Lines", () => {
   const line = (parts: object) =>
     `${JSON.stringify({ process: "a", f: "read", result: "ok", callUs: 1, returnUs: 2, ...parts })}\n`;
 
-  test("are ordered by their times; what touches is concurrent", async () => {
+  test("are ordered by time, and concurrent if one ends exactly when the other begins", async () => {
     const text =
       line({ callUs: 5, returnUs: 9 }) + line({ process: 7, f: "write", input: 1, callUs: 0, returnUs: 5 });
     expect((await read(text)).map(brief)).toEqual([
@@ -394,23 +394,23 @@ describe("JSON Lines", () => {
     ],
     ["another version", '{"format":"cache-sim/history","version":2}\n', "1:1 version:"],
     ["no operation", '{"format":"cache-sim/history","version":1}\n', "1:1 the history has no operations"],
-  ])("are refused for %s, with the line", async (_, text, problem) => {
+  ])("are rejected for %s, with the line number", async (_, text, problem) => {
     expect(await problemOf(text)).toContain(problem);
   });
 });
 
-describe("a file", () => {
+describe("a history file", () => {
   test.each([
     ["empty", "", "1:1 the file is empty"],
     ["of something else", "# Read me\n", "1:1 "],
     ["compressed", [new Uint8Array([0x1f, 0x8b, 8])], "1:1 packed by gzip: unpack it first"],
     ["in Latin-1", [new TextEncoder().encode("{\n"), new Uint8Array([0xe9, 0x20])], "2:1 not UTF-8"],
     ["of bytes", [new TextEncoder().encode("INFO \n\0")], "2:1 a zero byte: the file is binary"],
-  ])("%s is refused", async (_, input, problem) => {
+  ])("is rejected if %s", async (_, input, problem) => {
     expect(await problemOf(input)).toContain(problem);
   });
 
-  test("with a line that does not end is refused before it fills the memory", async () => {
+  test("with an endless line is rejected before it exhausts memory", async () => {
     let pieces = 0;
     function* endless(): Generator<Uint8Array> {
       const piece = new TextEncoder().encode(`{"f":"${"x".repeat(65_536)}`);
@@ -423,7 +423,7 @@ describe("a file", () => {
     expect(pieces).toBeLessThan(40);
   });
 
-  test("is guessed by its beginning", () => {
+  test("has its format detected from its first characters", () => {
     expect(guessFormat("\uFEFF INFO  jepsen.util - 0")?.name).toBe("jepsen");
     expect(guessFormat('{:process 0, :f :append, :key "0"}')?.name).toBe("porcupine");
     expect(guessFormat("{:process 0, :f :write}")?.name).toBe("edn");

@@ -4,7 +4,7 @@ import { historyWriters } from "../../../../sim/engine/check/formats/write-histo
 import { history, record } from "../history-builder.ts";
 
 /** What Knossos makes of a history: the value of an ok return stands for that of the call. */
-test("whatever writes repeats on its return what it was called with, as Jepsen's clients do", () => {
+test("an exported write repeats its input value in its :ok event, as Jepsen's clients do", () => {
   const run = record(history("c1 set a 0..1", "c1 compareAndSet b 2..5 expects=a", "c2 get b 6..7"));
   const text = (name: string) =>
     [...(historyWriters.find((each) => each.name === name)?.write(recordedRun(run)) ?? [])].join("");

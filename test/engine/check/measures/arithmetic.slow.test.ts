@@ -175,7 +175,7 @@ describe("faults", () => {
     await expectMeasures(withPartition(plan, 2990, 6910), { recovery: [40, 1] });
   });
 
-  test("waiting clients do not hide an outage", async () => {
+  test("clients that are blocked by an outage do not hide it from availability", async () => {
     // Writes fail if they are due more than a deadline before the restart: for 4 of 10 seconds.
     const plan = planWith("chain", { workload: even(30, { mix: { set: 1 } }), faults: [crash("n1", 3, 8)] });
     await expectMeasures(plan, {
@@ -192,7 +192,7 @@ describe("faults", () => {
     await expectMeasures(plan, { "read-outage": [300, 40], "write-outage": [300, 40] });
   });
 
-  test("a crash after the last operation gives no evidence", async () => {
+  test("a crash after the last operation leaves outage and recovery measures null", async () => {
     const plan = planWith("abd", { workload: even(30, { operations: 10 }), faults: [crash("n1", 5, 6)] });
     await expectMeasures(plan, {
       "read-outage": null,
@@ -246,7 +246,7 @@ describe("lost writes", () => {
   test.each([
     ["after", 12_000],
     ["before", 4000],
-  ])("a deposed primary loses the writes that it acknowledges %s the takeover", async (_, lostAtMs) => {
+  ])("writes that a deposed primary acknowledges %s the takeover are counted", async (_, lostAtMs) => {
     const base = planWith("async-primary", {
       measure: true,
       cluster: { leader: "n1" },
@@ -274,7 +274,7 @@ describe("lost writes", () => {
     await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 2 / 5 });
   });
 
-  test("a new primary that deletes a key discards the write that it never received", async () => {
+  test("include a write that a new primary's delete discards without having received it", async () => {
     const base = planWith("async-primary", {
       measure: true,
       cluster: { leader: "n1" },
@@ -289,14 +289,14 @@ describe("lost writes", () => {
     await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 1 / 2 });
   });
 
-  test("probes are not evicted from a small cache", async () => {
+  test("do not include evictions from a small cache", async () => {
     const thresholds = { recordsMax: 10, stubsMax: 10 };
     await expectMeasures(planWith("abd", { thresholds, workload: even(10, { mix: { set: 1 } }) }), {
       "lost-writes": 0,
     });
   });
 
-  test("a system that rejects everything gives no evidence", async () => {
+  test("and the other data measures are null if the system rejects every operation", async () => {
     const plan = planWith("abd", {
       workload: even(5, { operations: 10, ttl: { lasts: "1s" } }),
       faults: ["n1", "n2", "n3"].map((each) => crash(each, 0.5, 9)),
@@ -446,7 +446,7 @@ describe("cost", () => {
   );
 });
 
-describe("an origin", () => {
+describe("an origin database behind the cache", () => {
   /** One client sends evenly from 1 s to 11 s. Its one cache node responds at once. */
   const originPlan = (rate: number, { workload, ...fields }: Record<string, object>): Plan =>
     planWith("abd", {
@@ -525,7 +525,7 @@ describe("an origin", () => {
     expect([2700, 2900, 4000, 4600].map(latencyMs)).toEqual([200, 100 + 400, 800, 400 + 100]);
   });
 
-  describe("that is down for 70 requests", () => {
+  describe("while down for 70 requests", () => {
     async function failures(retries: object) {
       const faults = during(0, 9, { kind: "origin-outage" });
       return requestsOf(
@@ -541,12 +541,12 @@ describe("an origin", () => {
       );
     });
 
-    test("is retried after a uniform share of the pause with jitter", async () => {
+    test("is retried after uniformly distributed pauses when jitter is set", async () => {
       const sorted = (await durationsMs({ count: 1, backoff: "100ms", jitter: "50%" })).sort((a, b) => a - b);
       expect([sorted[0], sorted[69]]).toEqual([expect.closeTo(55, -1), expect.closeTo(95, -1)]);
     });
 
-    test("gets the burst of the retry budget, and then one retry for ten requests", async () => {
+    test("receives the retry budget's initial burst, then one retry per ten requests", async () => {
       const requests = await failures({ count: 3, budget: "10%" });
       expect(requests.reduce((sum, { attempts }) => sum + attempts - 1, 0)).toBe(10 + Math.floor(69 / 10));
     });
@@ -564,7 +564,7 @@ describe("an origin", () => {
     });
   });
 
-  test("is not needed for getOrLoad to count as a read", async () => {
+  test("is not required: without one, getOrLoad still counts as a read in the measures", async () => {
     const workload = even(10, { clients: 1, keys: 1, mix: { getOrLoad: 1 }, loads: "450ms" });
     await expectMeasures(planWith("abd", { cluster: ONE, workload }), {
       "hit-ratio": 0.95,
@@ -593,7 +593,7 @@ describe("an origin", () => {
     await expectMeasures(originPlan(10, { workload, application: { warm: 5 } }), { "hit-ratio": 0.97 });
   });
 
-  test("gets one query for each time to live", async () => {
+  test("receives one query per TTL period", async () => {
     await expectMeasures(originPlan(10, { application: { ttl: "950ms" } }), { "hit-ratio": 0.9 });
   });
 
@@ -611,7 +611,7 @@ describe("an origin", () => {
     await expectMeasures(plan, { availability: 0.28, "hit-ratio": 0.28 });
   });
 
-  describe("that is written at 6 s", () => {
+  describe("with one write at 6 s", () => {
     function withWrite(plan: Plan): Plan {
       const write = { f: "set", input: { value: "new" } };
       return {

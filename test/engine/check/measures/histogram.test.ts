@@ -14,7 +14,7 @@ const histogram = asHistogram(
   samples(Array.from({ length: 50_000 }, (_, i) => (i < 49_000 ? i + 1 : Infinity))),
 );
 
-test("a histogram counts every sample in a fraction of the space", () => {
+test("a histogram of 50,000 samples keeps the count and stores fewer than 5,000 values", () => {
   expect(sampleCount(histogram)).toBe(50_000);
   expect(histogram.kind === "samples" ? histogram.values.length : Infinity).toBeLessThan(5000);
 });
@@ -24,13 +24,13 @@ test.each([
   [0.5, 25_000],
   [0.98, 49_000],
   [0.99, Infinity],
-])("the quantile %d of a histogram is %d, or up to a thousandth more", (quantile, exact) => {
+])("a histogram's quantile %d is %d, to within 0.1%", (quantile, exact) => {
   const [found] = quantilesOf([histogram], [quantile]);
   expect(found).toBeGreaterThanOrEqual(exact);
   expect(found).toBeLessThanOrEqual(exact * 1.001);
 });
 
-test("the interval of a study weighs the buckets of histograms by their counts", () => {
+test("a study's confidence interval weights histogram buckets by their counts", () => {
   const { value, low, high } = createSampler(2).estimate(measureByName("read-p50") as Measure, [
     histogram,
     histogram,

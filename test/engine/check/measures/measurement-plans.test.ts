@@ -34,7 +34,7 @@ test.each([
   ]);
 });
 
-test("only a search for bugs has bursts by default", () => {
+test("workload bursts default to 30%, but to 0 in scenarios that measure performance", () => {
   const kinds = [
     {},
     { measure: true },

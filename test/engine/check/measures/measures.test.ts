@@ -77,7 +77,7 @@ const halves: Plan["faults"][number] = {
 };
 
 describe("measures", () => {
-  test("have names of their own, and a sentence each", () => {
+  test("have unique names and a one-sentence summary each", () => {
     expect(new Set(measures.map(({ name }) => name)).size).toBe(measures.length);
     expect(measures.filter(({ summary }) => !/^[A-Z].*\.$/.test(summary))).toEqual([]);
   });
@@ -91,7 +91,7 @@ describe("measures", () => {
     expect(measured("read-ok-p99", calm500, outcome(["c1 get - 0..8"]))).toBe(8);
   });
 
-  test("a write is every operation but get and getOrLoad, and the measures say so", () => {
+  test("write measures cover every operation except get and getOrLoad, as their summaries state", () => {
     const others = outcome([
       "c1 get - 0..1",
       "c2 getOrLoad z 0..1",
@@ -167,7 +167,7 @@ describe("measures", () => {
     expect(measured("lost-writes", outcome(lines, { settleMs: 500 }))).toBe(1 / 2);
   });
 
-  test("the peak is the fullest that any life of a machine was", () => {
+  test("records-peak is the highest record count of any machine", () => {
     const life = (machine: string, level: number) => {
       const peaks = [
         { name: "hints", level: 90, max: 100, atUs: 1 },
@@ -204,13 +204,13 @@ describe("measures", () => {
     expect(measured("write-outage", outcome(lines))).toBeNull();
   });
 
-  test("cost is counted over all operations", () => {
+  test("messages, bytes and load-skew are computed from the run's network statistics", () => {
     expect(measured("messages", outcome([]))).toBe(3);
     expect(measured("bytes", outcome([]))).toBe(100);
     expect(measured("load-skew", outcome([]))).toBe(1.5);
   });
 
-  test("of the cache: what arrives at the machines adds up to what was delivered", async () => {
+  test("a real quorum run has the expected latency, and its arrivals add up to the delivered messages", async () => {
     const plan = cachePlan({
       policy: "quorum",
       operations: [
@@ -230,8 +230,8 @@ describe("measures", () => {
   });
 });
 
-describe("runs together", () => {
-  test("shares are those of all operations, not the mean of shares", () => {
+describe("combining measures over several runs", () => {
+  test("a ratio pools all operations instead of averaging per-run ratios", () => {
     const measure = measures.find(({ name }) => name === "availability") as Measure;
     const figures: Figure[] = [
       { kind: "ratio", part: 1, whole: 1 },

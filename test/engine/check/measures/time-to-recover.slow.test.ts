@@ -80,7 +80,7 @@ test("failures that also occur without the fault are excused, unless the system 
   expect(await secondsToRecover({ faults: STALL, workload: { rate: 20 } })).toBe(Infinity);
 });
 
-test("usual failures of 10% neither look like a collapse nor hide one", () => {
+test("a background failure rate of 10% does not prevent recovery, but a rate of 60% does", () => {
   const endlessCount = (share: number): number =>
     Array.from({ length: 100 }, (_, seed) => {
       const draw = createDraw(seed);

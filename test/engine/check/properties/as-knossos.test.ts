@@ -14,7 +14,7 @@ function step(state: string, { f, input, output }: RecordedOperation): string | 
   return canonicalText(from) === state ? canonicalText(to) : undefined;
 }
 
-test("a cas-register in EDN is judged as Knossos judges it", async () => {
+test("a cas-register history in EDN gets the verdict that Knossos' rules give by brute force", async () => {
   const counts = { linearizable: 0, violation: 0, unknown: 0 };
   const writer = historyWriters.find(({ name }) => name === "edn");
   const property = fc.asyncProperty(

@@ -27,11 +27,11 @@ function countViolations(invariant: Invariant, histories: typeof wild): number {
   return count;
 }
 
-test("a lost acknowledged write is shown by a certificate that is wrong by itself", () => {
+test("the counterexample of a lost acknowledged write is a violation on its own", () => {
   expect(countViolations(acknowledgedWritesSurvive, wild)).toBeGreaterThan(100);
 });
 
-test("whoever lost an acknowledged write is not linearizable", () => {
+test("a history that loses an acknowledged write is never linearizable", () => {
   fc.assert(
     fc.property(wild, (history) => {
       if (acknowledgedWritesSurvive.check(record(history, { settleMs: 0 })).length > 0) {
@@ -42,10 +42,10 @@ test("whoever lost an acknowledged write is not linearizable", () => {
   );
 });
 
-test("what a right register answered lost nothing", () => {
+test("histories of a correct register never show a lost write", () => {
   expect(countViolations(acknowledgedWritesSurvive, genuine(options))).toBe(0);
 });
 
-test("an expired hit is shown by a certificate that is wrong by itself", () => {
+test("the counterexample of an expired hit is a violation on its own", () => {
   expect(countViolations(createNoExpiredHit(), wild)).toBeGreaterThan(30);
 });

@@ -25,8 +25,8 @@ for (const file of readdirSync(folder)) {
   records.set(file, (await run(plan, { system, invariants: [] })).record);
 }
 
-describe.each(historyWriters)("golden plans, written as $name", ({ name, write }) => {
-  test("are judged as by the run itself, key by key", async () => {
+describe.each(historyWriters)("histories of golden plans, exported as $name", ({ name, write }) => {
+  test("have violations on the same keys as the original run", async () => {
     const verdicts = { linearizable: 0, violation: 0, unknown: 0 };
     for (const [file, record] of records) {
       const isLimited = record.history.some(({ ttlMs }) => ttlMs !== null);

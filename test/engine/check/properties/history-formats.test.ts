@@ -115,7 +115,7 @@ describe.each(historyWriters)("a history written as $name", ({ name, write }) =>
     return isRepeated ? { ...operation, output: input } : operation;
   };
 
-  test("is read as it was", async () => {
+  test("is read back with the same operations and order", async () => {
     await fc.assert(
       fc.asyncProperty(
         histories,
@@ -132,7 +132,7 @@ describe.each(historyWriters)("a history written as $name", ({ name, write }) =>
     );
   });
 
-  test("and cut off anywhere is refused or is a beginning of it, never anything else", async () => {
+  test("and truncated anywhere is either rejected or read as a prefix", async () => {
     await fc.assert(
       fc.asyncProperty(histories, fc.nat(), async (history, cut) => {
         const written = [...write(history)].join("");

@@ -56,7 +56,7 @@ const histories = fc
   );
 
 describe.each(historyWriters.map(({ name }) => name))("a history as %s", (name) => {
-  test("is judged part by part as it is at once", async () => {
+  test("gets the same report when checked in parts as when checked in memory", async () => {
     const writer = historyWriters.find((each) => each.name === name);
     const counts = { linearizable: 0, violation: 0, unknown: 0 };
     const property = fc.asyncProperty(
@@ -93,7 +93,7 @@ async function problemOf(lines: readonly string[], spill: Spill): Promise<string
     : checked.problems.map(({ position, message }) => `${position?.line}: ${message}`).join();
 }
 
-test("one key that is too large to be held is refused with a word", async () => {
+test("a large history is rejected with a reason if one key's operations exceed the memory limit", async () => {
   const lines = Array.from({ length: 100 }, (_, index) => line(index, "a"));
   expect(await problemOf(lines, spillInMemory(3))).toBe("none");
   expect(await problemOf(lines, spillInMemory(3, 5000))).toMatch(
@@ -105,14 +105,14 @@ test("one key that is too large to be held is refused with a word", async () => 
   );
 });
 
-test("operations of one process out of order are refused with a word", async () => {
+test("a large history is rejected with a hint if a process's operations are out of order", async () => {
   expect(await problemOf([line(5, "a"), line(3, "b")], spillInMemory(2))).toBe(
     "2: process p calls read at 30, before its read of line 1: in a history of this size the operations of each " +
       "process must be in the order of their calls, so sort them",
   );
 });
 
-test("a register whose values are pairs is not judged as if each had a key", async () => {
+test("a large register history with pair values is not split as if the pairs had keys", async () => {
   const stale = sequence("write [1 1]", "write [2 2]", "read -> [1 1]");
   expect(await checkBytes(inPieces(stale), "a", {})).toMatchObject({
     value: { report: { verdict: "violation" } },
@@ -122,7 +122,7 @@ test("a register whose values are pairs is not judged as if each had a key", asy
   );
 });
 
-test("who only does what no model knows, and gets no answer, is left out in parts as at once", async () => {
+test("a nemesis process is ignored in a large history just as in a small one", async () => {
   const text =
     edn("killer invoke kill", "killer info kill") +
     sequence("write [1 1]", "write [2 2]", "read [1 nil] -> [1 1]");

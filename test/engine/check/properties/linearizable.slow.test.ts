@@ -34,13 +34,13 @@ function withoutMisses(history: History): History {
   return history.filter(({ kind, result, value }) => kind !== "get" || result !== "ok" || value !== null);
 }
 
-describe("without times to live, linearizable is exact", () => {
+describe("without TTLs, the linearizability checker agrees with brute force", () => {
   const options = { hasTtl: false, operationsMax: 8 };
   test.each([
     { name: "random operations", histories: garbage(options), wrongMin: 600 },
     { name: "many misses", histories: absences(options), wrongMin: 600 },
     { name: "genuine histories, damaged", histories: damaged(options), wrongMin: 60 },
-  ])("$name", ({ histories, wrongMin }) => {
+  ])("on $name", ({ histories, wrongMin }) => {
     const counts = tally(histories, (history) => {
       const truth = isLinearizable(history);
       expect(holds(strict, history)).toBe(truth);
@@ -51,13 +51,13 @@ describe("without times to live, linearizable is exact", () => {
   });
 });
 
-describe("with times to live, linearizable never raises a false alarm and overlooks next to nothing", () => {
+describe("with TTLs, the linearizability checker has no false alarm and at most one miss", () => {
   const options = { hasTtl: true, operationsMax: 8 };
   test.each([
     { name: "random operations", histories: garbage(options), wrongMin: 500 },
     { name: "many misses", histories: absences(options), wrongMin: 150 },
     { name: "genuine histories, damaged", histories: damaged(options), wrongMin: 50 },
-  ])("$name", ({ histories, wrongMin }) => {
+  ])("on $name", ({ histories, wrongMin }) => {
     const counts = tally(histories, (history) => {
       const truth = isLinearizable(history);
       if (holds(strict, history)) return truth ? "right" : "overlooked";
@@ -70,70 +70,73 @@ describe("with times to live, linearizable never raises a false alarm and overlo
   });
 });
 
-describe.each([{ hasTtl: false }, { hasTtl: true }])("with times to live: $hasTtl", ({ hasTtl }) => {
-  const options = { hasTtl, operationsMax: 8 };
+describe.each([{ hasTtl: false }, { hasTtl: true }])(
+  "the linearizability checker (TTLs: $hasTtl)",
+  ({ hasTtl }) => {
+    const options = { hasTtl, operationsMax: 8 };
 
-  test("what a right register answered is right in every mode", () => {
-    tally(genuine(options), (history) => {
-      expect(isLinearizable(history)).toBe(true);
-      expect([strict, evictable, uninformative].map((mode) => holds(mode, history))).toEqual([
-        true,
-        true,
-        true,
-      ]);
-      return "right";
+    test("accepts histories of a correct register in every miss mode", () => {
+      tally(genuine(options), (history) => {
+        expect(isLinearizable(history)).toBe(true);
+        expect([strict, evictable, uninformative].map((mode) => holds(mode, history))).toEqual([
+          true,
+          true,
+          true,
+        ]);
+        return "right";
+      });
     });
-  });
 
-  test("misses that may be evictions are judged exactly", () => {
-    const counts = tally(fc.oneof(garbage(options), damaged(options)), (history) => {
-      const truth = isLinearizable(history, "evictable");
-      expect(holds(evictable, history)).toBe(truth);
-      return truth ? "right" : "wrong";
+    test("agrees with brute force when misses may be evictions", () => {
+      const counts = tally(fc.oneof(garbage(options), damaged(options)), (history) => {
+        const truth = isLinearizable(history, "evictable");
+        expect(holds(evictable, history)).toBe(truth);
+        return truth ? "right" : "wrong";
+      });
+      expect(counts["wrong"]).toBeGreaterThan(300);
+      expect(counts["right"]).toBeGreaterThan(600);
     });
-    expect(counts["wrong"]).toBeGreaterThan(300);
-    expect(counts["right"]).toBeGreaterThan(600);
-  });
 
-  test("hits alone are judged exactly when misses say nothing", () => {
-    const counts = tally(fc.oneof(garbage(options), damaged(options)), (history) => {
-      const truth = isLinearizable(withoutMisses(history));
-      expect(holds(uninformative, history)).toBe(truth);
-      expect(checkRegister(history) === null).toBe(truth);
-      return truth ? "right" : "wrong";
+    test("agrees with brute force on the hits when misses are ignored", () => {
+      const counts = tally(fc.oneof(garbage(options), damaged(options)), (history) => {
+        const truth = isLinearizable(withoutMisses(history));
+        expect(holds(uninformative, history)).toBe(truth);
+        expect(checkRegister(history) === null).toBe(truth);
+        return truth ? "right" : "wrong";
+      });
+      expect(counts["wrong"]).toBeGreaterThan(300);
+      expect(counts["right"]).toBeGreaterThan(600);
     });
-    expect(counts["wrong"]).toBeGreaterThan(300);
-    expect(counts["right"]).toBeGreaterThan(600);
-  });
 
-  test("a certificate alone is a wrong history, of at most six operations if hits are at odds", () => {
-    const histories = fc.oneof(garbage(options), absences(options), damaged(options));
-    const counts = tally(histories, (history) => {
-      const [violation] = strict.check(record(history));
-      if (violation === undefined) return "right";
-      expect(holds(strict, violation.operations)).toBe(false);
-      expect(isLinearizable(violation.operations)).toBe(false);
-      expect(history).toEqual(expect.arrayContaining([...violation.operations]));
-      const ofHits = checkRegister(history);
-      if (ofHits === null) return "wrong misses";
-      expect(ofHits.operations.length).toBeLessThanOrEqual(6);
-      return "wrong hits";
+    test("gives counterexamples that are violations on their own, of at most six operations for hits", () => {
+      const histories = fc.oneof(garbage(options), absences(options), damaged(options));
+      const counts = tally(histories, (history) => {
+        const [violation] = strict.check(record(history));
+        if (violation === undefined) return "right";
+        expect(holds(strict, violation.operations)).toBe(false);
+        expect(isLinearizable(violation.operations)).toBe(false);
+        expect(history).toEqual(expect.arrayContaining([...violation.operations]));
+        const ofHits = checkRegister(history);
+        if (ofHits === null) return "wrong misses";
+        expect(ofHits.operations.length).toBeLessThanOrEqual(6);
+        return "wrong hits";
+      });
+      expect(counts["wrong misses"]).toBeGreaterThan(0);
+      expect(counts["wrong hits"]).toBeGreaterThan(200);
     });
-    expect(counts["wrong misses"]).toBeGreaterThan(0);
-    expect(counts["wrong hits"]).toBeGreaterThan(200);
-  });
-});
+  },
+);
 
-describe("when clocks differ, linearizable never raises a false alarm", () => {
+describe("the linearizability checker with clock skew", () => {
   const options = { hasTtl: true, operationsMax: 8 };
   const wild = fc.oneof(garbage(options), absences(options), damaged(options));
 
   // The allowance is twice the skew: from next to nothing to more than most times to live.
-  describe.each(sampled([0.5, 1, 2, 4], 3))("by up to %d ms", (clockSkewMs) => {
+  describe.each(sampled([0.5, 1, 2, 4], 3))("of up to %d ms", (clockSkewMs) => {
     const check = (history: History) => strict.check(record(history, { clockSkewMs }));
     const isRight = (history: History) => isLinearizable(history, "strict", 2 * clockSkewMs);
 
-    test("what it finds is wrong, and so is the certificate alone", () => {
+    test("reports only real violations, with counterexamples that are violations on their own", () => {
       const counts = tally(wild, (history) => {
         const [violation] = check(history);
         if (violation === undefined) return isRight(history) ? "right" : "overlooked";
@@ -147,7 +150,7 @@ describe("when clocks differ, linearizable never raises a false alarm", () => {
       expect(counts["overlooked"] ?? 0).toBeLessThanOrEqual(1);
     });
 
-    test("whatever is right by right clocks is right", () => {
+    test("accepts every history that is linearizable without skew", () => {
       tally(fc.oneof(wild, genuine(options)), (history) => {
         if (isLinearizable(history)) {
           expect(isRight(history)).toBe(true);

@@ -12,7 +12,7 @@ import { amount } from "../../../support/depth.ts";
 
 const SEED = 20261123;
 const CASES = amount(500, 1500);
-test("compare-and-sets and loads are judged as all orders say", () => {
+test("the checker agrees with brute force on histories with compareAndSet and getOrLoad", () => {
   const counts = { right: 0, wrong: 0 };
   fc.assert(
     fc.property(anyKinds, (history) => {
@@ -26,7 +26,7 @@ test("compare-and-sets and loads are judged as all orders say", () => {
   expect(counts.wrong).toBeGreaterThan(CASES / 10);
 });
 
-test("what a right cache answered, touches and all, is right", () => {
+test("histories of a correct cache, including touch operations, have no violation", () => {
   fc.assert(
     fc.property(genuineKinds, (history) => {
       for (const invariant of [linearizable, noExpiredHit]) {
@@ -37,7 +37,7 @@ test("what a right cache answered, touches and all, is right", () => {
   );
 });
 
-test("a read that is put after the end of what it found, or of what keeps it, is noticed", () => {
+test("a hit that is moved past its value's expiry is reported as an expired hit", () => {
   let noticed = 0;
   fc.assert(
     fc.property(genuineKinds, fc.nat(20), (history, pick) => {

@@ -47,24 +47,21 @@ describe.each([
   { hasDeletes: false, initial: null },
   { hasDeletes: true, initial: null },
   { hasDeletes: false, initial: 0 },
-])(
-  "a register with compare-and-set, deletes: $hasDeletes, beginning: $initial",
-  ({ hasDeletes, initial }) => {
-    test("is judged as all orders say, nearly always by zones", () => {
-      const counts = tally(fc.oneof(anyHistory(7, hasDeletes), genuineHistory(7, hasDeletes, true)), initial);
-      expect(counts.right).toBeGreaterThan(CASES / 8);
-      expect(counts.wrong).toBeGreaterThan(CASES / 8);
-      expect(counts.zones).toBeGreaterThan(CASES / 3);
-    });
-  },
-);
+])("the cas-register checker (deletes: $hasDeletes, initial value: $initial)", ({ hasDeletes, initial }) => {
+  test("agrees with brute force, often using the zone algorithm instead of a search", () => {
+    const counts = tally(fc.oneof(anyHistory(7, hasDeletes), genuineHistory(7, hasDeletes, true)), initial);
+    expect(counts.right).toBeGreaterThan(CASES / 8);
+    expect(counts.wrong).toBeGreaterThan(CASES / 8);
+    expect(counts.zones).toBeGreaterThan(CASES / 3);
+  });
+});
 
-test("what a right register answered is right", () => {
+test("histories of a correct cas-register have no violation", () => {
   const counts = tally(genuineHistory(8, true, false), null, 500);
   expect(counts.wrong).toBe(0);
 });
 
-test("a certificate alone is wrong", () => {
+test("a cas-register counterexample is a violation on its own", () => {
   let count = 0;
   const property = fc.property(anyHistory(8, false), (operations) => {
     const [finding] = check(operations, 0).findings;

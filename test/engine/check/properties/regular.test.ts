@@ -45,50 +45,53 @@ const CASES = { numRuns: 1500, seed: 20_260 };
 const names = (history: History, clockSkewMs?: number): number =>
   regular.check(record(history, clockSkewMs === undefined ? {} : { clockSkewMs })).length;
 
-describe.each([{ hasTtl: false }, { hasTtl: true }])("with times to live: $hasTtl", ({ hasTtl }) => {
-  const options = { hasTtl, operationsMax: 7 };
+describe.each([{ hasTtl: false }, { hasTtl: true }])(
+  "the regular-register checker (TTLs: $hasTtl)",
+  ({ hasTtl }) => {
+    const options = { hasTtl, operationsMax: 7 };
 
-  test.each([
-    { name: "random operations", histories: garbage(options), wrongMin: 300 },
-    { name: "many misses", histories: absences(options), wrongMin: 100 },
-    { name: "genuine histories, damaged", histories: damaged(options), wrongMin: 20 },
-  ])("regular is exact: $name", ({ histories, wrongMin }) => {
-    let wrong = 0;
-    fc.assert(
-      fc.property(histories, (history) => {
-        const truth = isRegular(history);
-        assert.equal(names(history) === 0, truth);
-        if (!truth) wrong++;
-      }),
-      CASES,
-    );
-    expect(wrong).toBeGreaterThan(wrongMin);
-    expect(wrong).toBeLessThan(CASES.numRuns - 100);
-  });
+    test.each([
+      { name: "random operations", histories: garbage(options), wrongMin: 300 },
+      { name: "many misses", histories: absences(options), wrongMin: 100 },
+      { name: "genuine histories, damaged", histories: damaged(options), wrongMin: 20 },
+    ])("agrees with brute force on $name", ({ histories, wrongMin }) => {
+      let wrong = 0;
+      fc.assert(
+        fc.property(histories, (history) => {
+          const truth = isRegular(history);
+          assert.equal(names(history) === 0, truth);
+          if (!truth) wrong++;
+        }),
+        CASES,
+      );
+      expect(wrong).toBeGreaterThan(wrongMin);
+      expect(wrong).toBeLessThan(CASES.numRuns - 100);
+    });
 
-  test("a certificate alone is a wrong history of at most three operations", () => {
-    fc.assert(
-      fc.property(fc.oneof(garbage(options), damaged(options)), (history) => {
-        const [violation] = regular.check(record(history));
-        if (violation === undefined) return;
-        expect(violation.operations.length).toBeLessThanOrEqual(3);
-        assert.equal(isRegular(violation.operations), false);
-      }),
-      CASES,
-    );
-  });
+    test("gives counterexamples of at most three operations that are violations on their own", () => {
+      fc.assert(
+        fc.property(fc.oneof(garbage(options), damaged(options)), (history) => {
+          const [violation] = regular.check(record(history));
+          if (violation === undefined) return;
+          expect(violation.operations.length).toBeLessThanOrEqual(3);
+          assert.equal(isRegular(violation.operations), false);
+        }),
+        CASES,
+      );
+    });
 
-  test("what is linearizable is regular", () => {
-    fc.assert(
-      fc.property(fc.oneof(genuine(options), garbage(options)), (history) => {
-        if (linearizable.check(record(history)).length === 0) assert.equal(names(history), 0);
-      }),
-      CASES,
-    );
-  });
-});
+    test("accepts every linearizable history", () => {
+      fc.assert(
+        fc.property(fc.oneof(genuine(options), garbage(options)), (history) => {
+          if (linearizable.check(record(history)).length === 0) assert.equal(names(history), 0);
+        }),
+        CASES,
+      );
+    });
+  },
+);
 
-test("when clocks differ, a value may be missed by twice the skew before its time", () => {
+test("with clock skew, a regular register may miss a value up to twice the skew before its expiry", () => {
   fc.assert(
     fc.property(
       garbage({ hasTtl: true, operationsMax: 6 }),

@@ -64,7 +64,7 @@ function cutAt(problem: SearchProblem, operation: number, isBefore: boolean): Se
 describe.each(Object.keys(VOCABULARIES))("histories of the model %s", (name) => {
   const model = modelByName(name) as Model;
 
-  test("are judged alike by trying all orders and by both searches, in one go and in small turns", () => {
+  test("get the same verdict from brute force and both searches, whether run at once or in steps", () => {
     const counts = { right: 0, wrong: 0 };
     const property = fc.property(
       recordedHistories(name, { operationsMax: 7 }),
@@ -95,7 +95,7 @@ describe.each(Object.keys(VOCABULARIES))("histories of the model %s", (name) => 
   });
 });
 
-test("a memory that is too small gives unknown, the same each time, and never a wrong verdict", () => {
+test("a search with too little memory returns unknown deterministically, never a wrong verdict", () => {
   const counts = { linearizable: 0, violation: 0, unknown: 0 };
   const property = fc.property(
     recordedHistories("queue", { operationsMax: 16 }),
@@ -113,7 +113,7 @@ test("a memory that is too small gives unknown, the same each time, and never a 
   expect(counts.unknown).toBeGreaterThan(10);
 });
 
-test("a budget that is too small gives unknown, the same each time, and never a verdict", () => {
+test("a search with too few steps returns unknown deterministically, never a wrong verdict", () => {
   fc.assert(
     fc.property(recordedHistories("cas-register", { operationsMax: 10 }), fc.nat(30), (operations, steps) => {
       const problem = problemOf(modelByName("cas-register") as Model, operations);

@@ -67,7 +67,7 @@ function earlier(operations: History, deltaUs: number): History {
 
 const endUs = ({ result, returnUs }: Operation) => (result === "ok" ? returnUs : Number.POSITIVE_INFINITY);
 
-test("Δ is the least by which gets must be earlier for the history to be linearizable", () => {
+test("staleness Δ is the smallest shift of the gets that makes the history linearizable", () => {
   let staleCount = 0;
   const property = fc.property(wild, (operations) => {
     const measured = staleness(operations);
@@ -86,7 +86,7 @@ test("Δ is the least by which gets must be earlier for the history to be linear
   assertOrder(staleCount, ">", 100);
 });
 
-test("the versions of a stale get are the writes that were called and had ended in between", () => {
+test("versions behind counts the writes that completed between a get's write and the get", () => {
   let staleCount = 0;
   const property = fc.property(wild, (operations) => {
     const most = staleness(operations)?.mostBehind ?? null;
@@ -103,7 +103,7 @@ test("the versions of a stale get are the writes that were called and had ended 
   expect(staleCount).toBeGreaterThan(100);
 });
 
-test("a right register is not stale", () => {
+test("histories of a correct register have zero staleness", () => {
   fc.assert(
     fc.property(genuine(options), (operations) => {
       expect(staleness(operations)).toEqual({ deltaUs: 0, oldest: null, mostBehind: null });
@@ -112,7 +112,7 @@ test("a right register is not stale", () => {
   );
 });
 
-test("points below a limit are counted as by looking at each", () => {
+test("countDominated agrees with a naive count of the points below each limit", () => {
   const points = fc.array(
     fc.record({ x: fc.integer({ min: -5, max: 5 }), y: fc.integer({ min: -5, max: 5 }) }),
   );
@@ -126,10 +126,10 @@ test("points below a limit are counted as by looking at each", () => {
   );
 });
 
-describe("an example", () => {
+describe("staleness of an example history", () => {
   const lines = ["c1 set a 0..1", "c1 set b 2..3", "c1 set c 4..5", "c2 get b 8..9", "c2 get a 10..11"];
 
-  test("names the worst gets", () => {
+  test("identifies the oldest read and the read most versions behind", () => {
     const measured = staleness(history(...lines));
     expect(measured?.deltaUs).toBe(7000);
     expect(measured?.oldest).toMatchObject({
@@ -141,7 +141,7 @@ describe("an example", () => {
     expect(measured?.mostBehind?.read.id).toBe("c2#2");
   });
 
-  test("has no measure when a value comes from nowhere", () => {
+  test("is not measured if a read returns a value that was never written", () => {
     expect(measureStaleness(history(...lines, "c3 get x 1..2"))).toMatchObject({ condition: "thin-air" });
   });
 });

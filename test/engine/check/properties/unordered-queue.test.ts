@@ -31,7 +31,7 @@ function step(
   return at === -1 ? undefined : bag.filter((_, index) => index !== at);
 }
 
-test("an unordered queue is judged as if each dequeue without an answer had taken whatever fits", () => {
+test("the unordered-queue checker agrees with brute force, including indeterminate dequeues", () => {
   const counts = { linearizable: 0, violation: 0, unknown: 0 };
   const property = fc.property(recordedHistories("unordered-queue", { operationsMax: 7 }), (operations) => {
     const happened = operations.filter(({ result }) => result !== "fail");

@@ -33,7 +33,7 @@ function canServe(windows: readonly Span[], sources: readonly Span[]): boolean {
   return false;
 }
 
-test("finds a way to serve all windows exactly if there is one, and otherwise shows why not", () => {
+test("findShortage agrees with brute-force matching, and returns windows with too few sources", () => {
   let shortages = 0;
   let services = 0;
   fc.assert(

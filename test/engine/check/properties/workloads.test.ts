@@ -97,7 +97,7 @@ function moved(balances: readonly number[], transfer: Operation): number[] {
 }
 
 test.each([true, false])(
-  "a bank has an order exactly if one of all orders is right (initial: %s)",
+  "the bank checker agrees with brute force on serializability (initial balances: %s)",
   async (isGiven) => {
     const initial = [20, 20, 20];
     await forAll(amount(120, 400), async (all) => {
@@ -145,7 +145,7 @@ const isAllowed = (read: Operation, seen: readonly Operation[], all: readonly Op
       : add.isRead || add.type !== "ok" || add.returnAt > read.callAt,
   );
 
-test("final reads of a counter are right exactly if some adds explain them", async () => {
+test("a counter's final reads are accepted exactly if some subset of the adds explains them", async () => {
   const amountOf = ({ numbers: [amount = 0] }: Operation): number => (amount % 9) - 4;
   const sumOf = (adds: readonly Operation[]): number => adds.reduce((sum, add) => sum + amountOf(add), 0);
   await forAll(amount(100, 300), async (all) => {
@@ -165,7 +165,7 @@ test("final reads of a counter are right exactly if some adds explain them", asy
   });
 });
 
-test("final reads of a broadcast have what was acknowledged or read before, and only what was sent", async () => {
+test("a broadcast's final reads must contain every acknowledged or seen message, and no unsent one", async () => {
   await forAll(amount(100, 300), async (all) => {
     const text = textOf(all, (each, isCall) => {
       const found = `[${seenBy(each, all)
@@ -188,7 +188,7 @@ test("final reads of a broadcast have what was acknowledged or read before, and 
   });
 });
 
-test("a queue is wrong exactly if no outcome of its unanswered operations explains the drain", async () => {
+test("a queue is a violation exactly if no outcome of its indeterminate operations explains the drain", async () => {
   const valueOf = ({ numbers: [value = 0] }: Operation): number => value % 3;
   await forAll(amount(100, 300), async (all) => {
     const enqueues = all.filter(({ isRead }) => !isRead);
@@ -223,7 +223,7 @@ test("a queue is wrong exactly if no outcome of its unanswered operations explai
   });
 });
 
-test("subset sums are those of all subsets", () => {
+test("subsetSums agrees with enumerating all subsets", () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: -6, max: 6 }), { maxLength: 8 }),

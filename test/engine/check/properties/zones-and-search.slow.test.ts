@@ -7,7 +7,7 @@ import { genuineHistory } from "./unique-values.ts";
 
 const dialect: Dialect = { nilRead: "absent", failedCas: "ignored", initial: {} };
 
-test("zones and searches agree on histories that are too long for all orders", () => {
+test("the zone algorithm and the search agree on histories of 120 operations", () => {
   const counts = { linearizable: 0, violation: 0, unknown: 0 };
   const histories = fc
     .oneof(

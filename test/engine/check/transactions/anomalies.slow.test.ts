@@ -68,7 +68,7 @@ test.each([
   ["G2-item", "repeatable-read", ["a& r x nil, w y 1", "b& r y nil, w x 1"]],
   ["G-single-item-process", "strong-session-consistent-view", ["a append x 1", "a& r x nil", "b& r x [1]"]],
   ["G-single-item-realtime", "strong-consistent-view", ["a append x 1", "b r x nil"]],
-])("%s breaks %s: %j", async (anomaly, level, lines) => {
+])("the anomaly %s violates %s: %j", async (anomaly, level, lines) => {
   const { anomalies, findings } = await judge(lines);
   expect(Object.keys(anomalies)).toContain(anomaly);
   const finding = findings.find((each) => each.anomaly === anomaly);
@@ -90,11 +90,11 @@ test.each([
   ["a value that was written twice", ["a w x 1", "b w x 2", "c w x 1", "a r x 1"]],
   ["a register that was made empty", ["a w x 1", "a w x nil", "b r x nil"]],
   ["a read of one's own nil", ["a w x 1", "b w x nil, r x nil"]],
-])("%s are no anomaly", async (_, lines) => {
+])("%s are not reported as an anomaly", async (_, lines) => {
   expect(await judge(lines)).toMatchObject({ verdict: "valid", anomalies: {}, findings: [] });
 });
 
-test("registers may begin with another value than nil", async () => {
+test("the initial option sets the starting value of transactional registers", async () => {
   const right = ["a r x 0", "a r x 0, w x 1, r x 1", "b r x 1, w x 0, r x 0"];
   expect(await judge(right, { initial: 0 })).toMatchObject({ verdict: "valid", anomalies: {} });
   const stale = ["a w x 1", "a r x 0"];
@@ -111,22 +111,22 @@ test("registers may begin with another value than nil", async () => {
 test.each([
   [["a w x [1 2]"], {}, /writes a whole list.*write the list as a text/],
   [["a append x 1"], { initial: 0 }, /leave out --initial/],
-])("%j with %j is refused", async (lines, options, message) => {
+])("the transactions %j with the options %j are rejected", async (lines, options, message) => {
   await expect(judge(lines, options)).rejects.toThrow(message);
 });
 
-test("a note counts the values that say nothing since they were written twice", async () => {
+test("a note counts the values that were written more than once", async () => {
   const { verdict, notes } = await judge(["a w x 1", "b w x 1", "a r x 1"]);
   expect(verdict).toBe("valid");
   expect(notes).toEqual([expect.stringMatching(/^1 value was written more than once/)]);
 });
 
-test("lists of which nobody knows more need no search, however many there are", async () => {
+test("7,000 appends that are never read are accepted as valid", async () => {
   const lines = Array.from({ length: 7000 }, (_, index) => `a append x ${index}`);
   expect((await judge([...lines, "b r y nil"])).verdict).toBe("valid");
 });
 
-test("however many appends nobody saw, their order leaves nothing unknown where no level depends on it", async () => {
+test("1,100 unread appends on a real-time cycle leave no isolation level unknown", async () => {
   const lines = Array.from({ length: 1100 }, (_, index) => `a append x ${index}`);
   // All of them are on a cycle, but only in the order of time.
   const { levels, anomalies } = await judge(["b r y [1]", ...lines, "c append y 1"]);
@@ -135,7 +135,7 @@ test("however many appends nobody saw, their order leaves nothing unknown where 
   expect(levels.find(({ name }) => name === "serializable")?.verdict).toBe("valid");
 });
 
-test.runIf(isFull)("an order is found for writes of one register that nobody read", async () => {
+test.runIf(isFull)("800 unread writes of one register still get definite verdicts", async () => {
   const lines = Array.from({ length: 800 }, (_, index) => `a w x ${index}`);
   const { levels } = await judge(["b r y 1", ...lines, "c w y 1"]);
   const verdictOf = (name: string) => levels.find((level) => level.name === name)?.verdict;
@@ -143,7 +143,7 @@ test.runIf(isFull)("an order is found for writes of one register that nobody rea
   expect(verdictOf("strict-serializable")).toBe("invalid");
 });
 
-test("an order of the writes is found for many clients that are always busy", async () => {
+test("a correct history of many constantly busy clients is accepted as valid", async () => {
   let seed = 1;
   const draw = (below: number): number => {
     seed = (Math.imul(seed, 1_664_525) + 1_013_904_223) >>> 0;
@@ -184,7 +184,7 @@ test("an order of the writes is found for many clients that are always busy", as
   expect(checked).toMatchObject({ ok: true, value: { report: { verdict: "valid" } } });
 });
 
-test("the expected level decides the verdict, and what is worse than it is told all the same", async () => {
+test("the expected level decides the verdict, and anomalies that it allows are still listed", async () => {
   const skew = ["a& r x nil, append y 1", "b& r y nil, append x 1"];
   expect((await judge(skew)).verdict).toBe("violation");
   const expectSnapshots = { expect: levelNamed("snapshot isolation") };
@@ -212,7 +212,7 @@ test("each step of a cycle names what was read and what was missed", async () =>
   ]);
 });
 
-test("where the order of writes is unknown both orders are shown to be wrong", async () => {
+test("if the order of two writes is unknown, the finding shows a cycle for each order", async () => {
   const { findings } = await judge(["a& w x 1, w y 1", "b& w x 2, w y 2", "c& r x 1, r y 2"]);
   const conditions = findings[0]?.cycles.map(({ condition }) => condition);
   expect(conditions?.slice(-2)).toEqual([
@@ -228,16 +228,16 @@ test.each([
   ["read-committed", ["READ COMMITTED", "read_committed", "ReadCommitted", "PL-2", "RC"]],
   ["repeatable-read", ["REPEATABLE READ", "PL-2.99"]],
   ["consistent-view", ["PL-2+"]],
-])("%s is what people mean by %j", (name, others) => {
+])("the isolation level %s is also found by the names %j", (name, others) => {
   for (const other of [name, ...others]) expect([other, levelNamed(other)?.name]).toEqual([other, name]);
 });
 
-test("a level that nobody knows gets a hint", () => {
+test("an unknown isolation level gets a spelling suggestion", () => {
   expect(levelNamed("serialized")).toBeUndefined();
   expect(whyNoLevel("serializble")).toMatch(/got "serializble"; did you mean "serializable"\?$/);
 });
 
-test("a cycle counts however many milder ones come before it or after it", async () => {
+test("a forbidden cycle is found before or after 25 cycles that the level allows", async () => {
   const skews = Array.from({ length: 25 }, (_, n) => [
     `a${n}& append x${n} 1, r y${n} nil`,
     `b${n}& append y${n} 1, r x${n} nil`,

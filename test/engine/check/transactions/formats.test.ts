@@ -73,7 +73,7 @@ test.each([
   expect(checked).toMatchObject({ ok: true, value: { transactions: { anomalies: { "G2-item": 1 } } } });
 });
 
-test("answers alone will do: a transaction may have begun as soon as its client was free", async () => {
+test("transactions without invocation events are checked, with a note", async () => {
   const answers = lines((process, type, value) =>
     type === "ok" ? `{:process ${process}, :type :ok, :f :txn, :value ${value}}` : "",
   );
@@ -108,7 +108,7 @@ test("notes name the fields that are not read, and say that --expect is not for 
   });
 });
 
-test("where lines and times contradict each other the user decides, if it matters", async () => {
+test("transactions need --order only if line order and timestamps give different verdicts", async () => {
   const event = (type: string, process: number, value: string, time: number): string =>
     `{:process ${process}, :type :${type}, :f :txn, :value [${value}], :time ${time}000}`;
   // Two logs, one after the other: the read came first.

@@ -20,7 +20,7 @@ test("a read that shows a failed transfer breaks read committed", async () => {
   });
 });
 
-test("a stale read is serializable, and breaks the order of time", async () => {
+test("a stale read of balances is serializable but not strictly serializable", async () => {
   const text = read(60, 40) + ended("ok", transfer(5)) + read(60, 40);
   expect(await judge(text)).toMatchObject({
     anomalies: ["no-realtime-order"],
@@ -33,7 +33,7 @@ test("a stale read is serializable, and breaks the order of time", async () => {
   expect(await judge(text, { expect: "totals" })).toMatchObject({ verdict: "valid" });
 });
 
-test("two reads that each saw another transfer have no order", async () => {
+test("two reads that each see only one of two transfers violate snapshot isolation", async () => {
   const text = sequence(transfer(1, 0, 1), transfer(1, 2, 3)) + read(4, 6, 5, 5) + read(5, 5, 4, 6);
   expect(await judge(text, { initial: { 0: 5, 1: 5, 2: 5, 3: 5 } })).toMatchObject({
     levels: { "snapshot-isolation": "invalid", "read-committed": "unknown" },
@@ -52,7 +52,7 @@ test.each([
   ["decimals", ["1.10M", "0M"], "0.25M", ["0.85M", "0.25M"], ["0.86M", "0.24M"]],
   ["ratios", [1, 0], "1/3", ["2/3", "1/3"], ["1/3", "2/3"]],
   ["numbers beyond 2^53", ["9007199254740993N", 0], 1, ["9007199254740992", 1], ["9007199254740993", 1]],
-])("amounts may be %s", async (_, before, amount, right, wrong) => {
+])("bank amounts are compared exactly when given as %s", async (_, before, amount, right, wrong) => {
   const begun = read(...before) + sequence(transfer(amount));
   expect(await judge(begun + read(...right))).toMatchObject({ verdict: "valid" });
   expect(await judge(begun + read(...wrong))).toMatchObject({ verdict: "violation" });
@@ -72,7 +72,7 @@ test("balances may be a list, and banks may have keys in their values", async ()
   expect(await judge(keyed("{0 6, 1 4}"))).toMatchObject({ verdict: "violation" });
 });
 
-test("no level is kept where no order was found", async () => {
+test("the bank verdict is unknown when no serial order can be established", async () => {
   expect(await judge(sequence(transfer(5)))).toMatchObject({ verdict: "unknown" });
   expect(await judge(read(60, 40) + read(55, 45))).toMatchObject({ verdict: "unknown" });
   const right = read(60, 40) + sequence(transfer(5)) + read(55, 45);
@@ -84,7 +84,7 @@ test("no level is kept where no order was found", async () => {
   expect(await judge(sequence("transfer {:from 0, :to 1}"))).toMatchObject({ verdict: "refused" });
 });
 
-test("times that contradict the lines are compared, not assumed to agree", async () => {
+test("a bank history needs --order if its timestamps and line order give different verdicts", async () => {
   const text = edn(
     "0 invoke read @1",
     "0 ok read {0 60, 1 40} @2",

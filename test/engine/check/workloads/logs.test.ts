@@ -50,18 +50,18 @@ test.each([
   ["the same by a subscriber", ["subscribe [1]", send(1, 5, 0), poll("[0 5]"), poll("[0 5]")], []],
   ["sends that go back", [send(1, 5, 1), send(1, 6, 0), poll("[0 6] [1 5]")], ["nonmonotonic-send"]],
   ["a poll that goes back", [send(1, 5, 0), send(1, 6, 1), poll("[1 6]", "[0 5]")], ["nonmonotonic-poll"]],
-])("a log: %s", async (_, calls, anomalies) => {
+])("the log checker finds the expected anomalies for: %s", async (_, calls, anomalies) => {
   expect(await anomaliesOf(sequence("assign [1]", ...calls))).toEqual(anomalies);
 });
 
-test("a log does not show what failed, nor what is not committed yet", async () => {
+test("polling a failed or uncommitted send is an anomaly", async () => {
   const failed = edn("0 invoke send [[:send 1 5]]", "0 fail send [[:send 1 5]]");
   expect(await anomaliesOf(failed + sequence(poll("[0 5]")))).toEqual(["aborted-read"]);
   const own = "txn [[:send 1 5] [:poll]] -> [[:send 1 [0 5]] [:poll {1 [[0 5]]}]]";
   expect(await anomaliesOf(sequence(own))).toEqual(["precommitted-read"]);
 });
 
-test("a log may have messages in the beginning, which nobody has to poll", async () => {
+test("a log may start with the messages in --initial, which need not be polled", async () => {
   const text = sequence(poll("[1 7]"), send(1, 5, 2), poll("[2 5]"));
   expect(await anomaliesOf(text)).toEqual(["unexpected-message"]);
   const initial = {
@@ -79,7 +79,7 @@ test("a log may have messages in the beginning, which nobody has to poll", async
   );
 });
 
-test("a value may be in a log as often as it was sent", async () => {
+test("a value may appear in a log as often as it was sent, but not more", async () => {
   const failed = edn("0 invoke send [[:send 1 5]]", "0 fail send [[:send 1 5]]");
   expect(await anomaliesOf(sequence(send(1, 5, 0)) + failed + sequence(poll("[0 5]")))).toEqual([]);
   expect(await anomaliesOf(sequence(send(1, 5, 0), send(1, 6, 1), poll("[1 6]")) + failed)).toEqual([

@@ -17,12 +17,12 @@ test.each([
   ["have another total", ["read -> {0 60, 1 40}", "read -> {0 55, 1 40}"], { "wrong-total": 1 }],
   ["lack one", ["read -> {0 60, 1 40}", "read -> {0 100, 1 nil}"], { "missing-balance": 1 }],
   ["have a new one", ["read -> {0 60, 1 40}", "read -> {0 60, 1 40, 2 0}"], { "unexpected-account": 1 }],
-])("balances of accounts that %s", async (_, calls, anomalies) => {
+])("the bank checker gives the expected anomalies for balances that %s", async (_, calls, anomalies) => {
   const verdict = Object.keys(anomalies).length === 0 ? "valid" : "violation";
   expect(await judge(sequence(...calls))).toEqual({ verdict, anomalies });
 });
 
-test("the total of accounts may be given, and who sees uncommitted writes may see any", async () => {
+test("--initial sets the bank's total, and a wrong total is unknown under read committed", async () => {
   const text = sequence(
     "read -> {0 24, 1 24}",
     "transfer {:from 0, :to 1, :amount 4}",
@@ -35,7 +35,7 @@ test("the total of accounts may be given, and who sees uncommitted writes may se
   expect(await judge(text, expectCommitted)).toMatchObject({ verdict: "unknown" });
 });
 
-test("a read with a later value and without an earlier one goes against the order of time", async () => {
+test("a read that has a later write but lacks an earlier one is a G-single anomaly", async () => {
   const text = sequence("write 1", "write 2", "read -> [2 7]");
   expect(await judge(text)).toEqual({ verdict: "violation", anomalies: { "G-single-item-process": 1 } });
   expect(await judge(sequence("write 1", "write 2", "read -> [2 1]"))).toMatchObject({ verdict: "valid" });
@@ -43,7 +43,7 @@ test("a read with a later value and without an earlier one goes against the orde
   expect(await judge(withoutProcesses)).toMatchObject({ anomalies: { "G-single-item-realtime": 1 } });
 });
 
-test("a set keeps an isolation level even if it lost what was added, unless time counts", async () => {
+test("a set that loses an add is serializable but not strictly serializable", async () => {
   const lost = sequence("add 1", "read -> []");
   expect(await judge(lost)).toMatchObject({ verdict: "violation" });
   expect(await judge(lost, { expect: levelNamed("serializable") })).toMatchObject({ verdict: "valid" });
@@ -60,7 +60,7 @@ test("a set keeps an isolation level even if it lost what was added, unless time
   });
 });
 
-test("a set may have elements in the beginning, which may be lost as all others", async () => {
+test("a set may start with the elements in --initial, and losing one is a violation", async () => {
   const level = levelNamed("strict-serializable");
   const check = async (initial: Data | undefined, ...reads: readonly string[]) => {
     const text = sequence("add 3", ...reads.map((found) => `read nil -> ${found}`));
@@ -89,7 +89,7 @@ test("balances with cents add up, though their floating-point sums differ", asyn
 const about = (key: string, ...calls: readonly string[]) =>
   sequence(...calls).replaceAll("{:process", `{:key :${key}, :process`);
 
-test("sets and banks with keys are judged each by itself", async () => {
+test("keyed sets and banks are checked separately for each key", async () => {
   const strict = { expect: levelNamed("strict serializable") };
   const one = about("a", "add 1", "read -> [1]");
   expect(await judge(one + about("b", "add 2", "read -> [2]"), strict)).toMatchObject({ verdict: "valid" });
@@ -113,7 +113,7 @@ test("sets and banks with keys are judged each by itself", async () => {
   });
 });
 
-test("what a history is about does not depend on how late its first read comes", async () => {
+test("a history's workload is detected even if its first read comes after 900 operations", async () => {
   const values = Array.from({ length: 900 }, (_, value) => value);
   const all = (f: string) => values.map((value) => `${f} ${value}`);
   const withoutLast = `read -> [${values.slice(0, -1).join(" ")}]`;

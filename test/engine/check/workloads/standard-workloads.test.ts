@@ -13,7 +13,7 @@ type Case = readonly [name: string, text: string, verdict: string, anomalies?: r
 
 function cases(all: readonly Case[], options = {}): void {
   for (const [name, text, verdict, anomalies = []] of all) {
-    test(`${name}: ${verdict}`, async () => {
+    test(`${name} gets the verdict ${verdict}`, async () => {
       expect(await judge(text, options)).toMatchObject({ verdict, anomalies });
     });
   }
@@ -45,7 +45,7 @@ describe("broadcast", () => {
     ["no read", sent, "unknown"],
   ]);
 
-  test("can be held to linearizability", async () => {
+  test("with a stale read is a violation if linearizability is expected", async () => {
     const stale = sent + sequence("read -> [1]", "read -> [1 0]");
     expect(await judge(stale, { expect: levelNamed("linearizable") })).toMatchObject({
       verdict: "violation",
@@ -77,7 +77,7 @@ describe("a counter", () => {
     ["with fractions", sequence("add 0.1", "add 0.2") + final("0.30000000000000004"), "valid"],
   ]);
 
-  test("without :final? must be linearizable unless less is expected", async () => {
+  test("without :final? reads must be linearizable, unless --expect eventual is given", async () => {
     const text = added + sequence("read -> 1");
     expect(await judge(text)).toMatchObject({
       verdict: "violation",
@@ -90,7 +90,7 @@ describe("a counter", () => {
     });
   });
 
-  test("is not said to break a level that was not checked", async () => {
+  test("reports that --expect read-committed cannot be checked, instead of a violation", async () => {
     const options = { expect: levelNamed("read-committed") };
     expect((await judge(added, options)).problem).toContain("--expect read-committed cannot be checked");
     expect(await judge(sequence("add 3", "read -> 3"), options)).toMatchObject({ verdict: "linearizable" });
@@ -161,7 +161,7 @@ describe("other workloads", () => {
   ]);
 });
 
-describe("a verdict claims only what was checked", () => {
+describe("limits of a verdict", () => {
   test.each([
     "write 1",
     "enqueue 1",
@@ -171,7 +171,7 @@ describe("a verdict claims only what was checked", () => {
     "txn [[:append 1 1]]",
     "send [[:send 1 5]]",
     "transfer {:from 0, :to 1, :amount 1}",
-  ])("a history in which every %s failed or timed out does not pass", async (call) => {
+  ])("a history in which every %s failed or timed out gets the verdict unknown", async (call) => {
     expect(await judge(ended("fail", call) + ended("info", call))).toMatchObject({ verdict: "unknown" });
   });
 
@@ -188,7 +188,7 @@ describe("a verdict claims only what was checked", () => {
     });
   });
 
-  test("a transaction that returns nothing has not read nil", async () => {
+  test("a transaction that returns no result is not treated as a read of nil", async () => {
     expect(await judge(sequence("txn [[:w :x 1]]", "txn [[:r :x nil]] -> nil"))).toMatchObject({
       verdict: "valid",
     });
@@ -204,13 +204,13 @@ describe("a verdict claims only what was checked", () => {
     expect(await judge(chain, atomic)).toMatchObject({ verdict: "valid" });
   });
 
-  test("options without an effect are named", async () => {
+  test("a note names the options that have no effect on this kind of history", async () => {
     const { notes } = await judge(sequence("txn [[:r :x nil]]"), { misses: "evictable", clockSkewMs: 5 });
     expect(notes).toBe("--misses and --skew have no effect on this kind of history.");
   });
 });
 
-test("ids beyond 2^53 stay apart in JSON", async () => {
+test("JSON ids above 2^53 are compared without loss of precision", async () => {
   const generated = (id: string) =>
     `{"process":0,"type":"invoke","f":"generate"}\n{"process":0,"type":"ok","f":"generate","value":${id}}\n`;
   const first = generated("9007199254740993");

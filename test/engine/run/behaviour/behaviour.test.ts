@@ -21,12 +21,12 @@ function story(one: string, other: string): Behaviour {
   return behaviour.result();
 }
 
-describe("the behaviour of a run", () => {
-  test("is the same whoever plays which part", () => {
+describe("the behaviour coverage of a run", () => {
+  test("does not depend on machine names", () => {
     expect(story("n1", "n2")).toEqual(story("n7", "n3"));
   });
 
-  test("tells the first incarnation of a machine from later ones, which are alike", () => {
+  test("distinguishes a machine's first boot from restarts, but not restarts from each other", () => {
     const [first, second, third] = [1, 2, 3].map((incarnation) => {
       const behaviour = new BehaviourRecorder();
       behaviour.booted("n1", incarnation);
@@ -36,11 +36,11 @@ describe("the behaviour of a run", () => {
     expect(third).toEqual(second);
   });
 
-  test("names what happened, and the changes of what was known before", () => {
+  test("lists faults and state changes as features", () => {
     expect(story("n1", "n2").features).toEqual(["fault/crash", "state/health healthy>degraded"]);
   });
 
-  test("tells apart what happened in which state, and what only happened again", () => {
+  test("adds a transition for an event in a new state, but not for a repeat", () => {
     const calm = new BehaviourRecorder();
     calm.booted("n1", 1);
     calm.noted("n1", note("write"));
@@ -53,7 +53,7 @@ describe("the behaviour of a run", () => {
     expect(calm.result().transitions).toHaveLength(before + 1);
   });
 
-  test("comes back to the state before when a fault has ended", () => {
+  test("returns to the previous state when a fault ends", () => {
     const behaviour = new BehaviourRecorder();
     behaviour.booted("n1", 1);
     behaviour.noted("n1", note("write"));
