@@ -1,7 +1,6 @@
 /** Calls `ask` while the membership changes. Every node, member or not, must be reachable and receive each request once. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { FIVE, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -11,15 +10,13 @@ const TOPIC = "topic";
 
 /** Checks `ask` while one node has missed a membership change. */
 export function checkAskedMembers(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
   const options = {
     policy: oneOf(pick, SAFE_POLICIES),
     nodes: FIVE,
     members: FIVE.slice(0, 3),
     timing: NO_REPAIR,
-    connect: gate.connect,
   };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const heard: string[] = [];
     for (const cache of caches) cache.onAsk(TOPIC, (_body, from) => (heard.push(from), cache.self));
     async function ask(asker: Cache, { self }: Cache): Promise<void> {

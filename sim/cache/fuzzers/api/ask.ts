@@ -26,7 +26,6 @@ const TOPIC = "another topic";
 const never = (): Promise<Json> => new Promise(() => {});
 
 interface Talk extends TimedCluster {
-  readonly pick: RandomInt;
   readonly asker: Cache;
   readonly asked: Cache;
   readonly what: string;
@@ -139,7 +138,6 @@ export function checkPeerRequests(pick: RandomInt): Promise<string | null> {
     const [asker, other] = cluster.caches;
     const talkTo = (asked: Cache): Talk => ({
       ...cluster,
-      pick,
       asker,
       asked,
       what: `${asker.self} asked ${asked.self}`,

@@ -10,7 +10,6 @@ import {
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { has, mustBe } from "./events-and-statistics.ts";
 
@@ -50,10 +49,10 @@ function watch({ clock }: TimedCluster, cache: Cache) {
 /** Checks batch calls that contain duplicate and invalid keys, with a deadline that may be too short to process all keys. */
 export function checkBatches(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: USUAL_MS };
-  const options = { policy: oneOf(pick, SAFE_POLICIES), timing, connect: createLinks(ONE_WAY_MS).connect };
+  const options = { policy: oneOf(pick, SAFE_POLICIES), timing, delayMs: ONE_WAY_MS };
   return inTimedCluster(pick, options, async (cluster) => {
     for (const isWrite of [true, false]) {
-      await runBatch(pick, cluster, isWrite);
+      await runBatch(cluster, isWrite);
       for (const [wrong, code] of WRONG_OPTIONS) {
         const { value, error } = await endOf(callFor(cluster.caches[0], isWrite, ["one", "two"], wrong));
         const errors = value === undefined ? [error] : [...value.values()].map((result) => result.error);
@@ -68,7 +67,8 @@ export function checkBatches(pick: RandomInt): Promise<string | null> {
   });
 }
 
-async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean): Promise<void> {
+async function runBatch(cluster: TimedCluster, isWrite: boolean): Promise<void> {
+  const { pick } = cluster;
   const cache = oneOf(pick, cluster.caches);
   const concurrency = oneOf(pick, [undefined, 1, 2, 3]);
   const deadlineMs = oneOf(pick, [undefined, 1 + pick(12), 2 + 2 * pick(6)]);
@@ -106,19 +106,14 @@ async function runBatch(pick: RandomInt, cluster: TimedCluster, isWrite: boolean
  * errors showed that too many of the key's replicas are unresponsive.
  */
 export function checkBatchDuringOutages(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(ONE_WAY_MS);
   const nodes = [...FIVE, "f"];
-  const options = {
-    policy: oneOf(pick, SAFE_POLICIES),
-    nodes,
-    timing: { ...QUIET, deadlineMs: USUAL_MS },
-    connect: links.connect,
-  };
+  const timing = { ...QUIET, deadlineMs: USUAL_MS };
+  const options = { policy: oneOf(pick, SAFE_POLICIES), nodes, timing, delayMs: ONE_WAY_MS };
   const placement = createPlacement({ nodes, replication: 3 });
   return inTimedCluster(pick, options, async (cluster) => {
     const [cache] = cluster.caches;
     let away: readonly string[] = [];
-    links.delayOf = (_from, to) => (away.includes(to) ? Infinity : ONE_WAY_MS);
+    cluster.links.delayOf = (_from, to) => (away.includes(to) ? Infinity : ONE_WAY_MS);
     cache.subscribe(({ type }) => {
       if (edgeOf(type) === "start") away = shuffled(pick, nodes.slice(1)).slice(0, 3);
     });

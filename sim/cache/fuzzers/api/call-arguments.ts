@@ -2,11 +2,10 @@
  * Every call validates its arguments before sending anything, and counts each rejection. It accepts the longest legal key, and
  * copies the value when the call starts.
  */
-import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+import type { KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
-import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
+import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { has, mustBe } from "./events-and-statistics.ts";
 
@@ -58,13 +57,9 @@ const WRONG: readonly (readonly [name: keyof Arguments, code: string, choices: r
   ["value", "invalid-value", [undefined, Number.NaN, "x".repeat(LIMITS.valueBytesMax - 1)]],
 ];
 
-async function refuseAll(
-  pick: RandomInt,
-  cache: Cache,
-  part: KeyedOperations,
-  right: Arguments,
-  links: Links,
-): Promise<void> {
+async function refuseAll(cluster: TimedCluster, part: KeyedOperations, right: Arguments): Promise<void> {
+  const { pick, links, caches } = cluster;
+  const [cache] = caches;
   const tooLong = ["key", "invalid-key", [`${right.key}k`]] as const;
   for (const [way, [takes, run]] of Object.entries(WAYS)) {
     for (const [name, code, choices] of [...WRONG, tooLong]) {
@@ -115,16 +110,16 @@ async function changeAfterwards(part: KeyedOperations): Promise<void> {
 }
 
 export function checkCallArguments(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(1);
   const nodes = oneOf(pick, [["a"], ["a", "b"]]);
-  const options = { policy: "paxos", nodes, limits: LIMITS, timing: QUIET, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches: [cache] }) => {
+  const options = { policy: "paxos", nodes, limits: LIMITS, timing: QUIET, delayMs: 1 };
+  return inTimedCluster(pick, options, async (cluster) => {
+    const [cache] = cluster.caches;
     const named = cache.namespace(API_NAMESPACE);
     if (pick(2) === 0) await named.clear();
     for (const part of [cache, named]) {
       const key = "k".repeat(LIMITS.keyBytesMax - (part === cache ? 0 : NAME_BYTES));
       const right = { key, value: "x".repeat(LIMITS.valueBytesMax - 2), ttlMs: TTL_MS, options: {} };
-      await refuseAll(pick, cache, part, right, links);
+      await refuseAll(cluster, part, right);
       for (const [, run] of Object.values(WAYS)) await run(part, right);
       await changeAfterwards(part);
     }

@@ -1,7 +1,6 @@
 /** Starts many writes at once, of which some must fail. The reported outcome of each write must be accurate. */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, failKnown, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { KEY, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -10,9 +9,8 @@ const SHORT_MS = 20;
 
 /** Responses are dropped during concurrent writes to one key. No read may return a write that was reported as definitely failed. */
 export function checkCutOffWriters(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]), connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { policy: oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]) };
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const writer = oneOf(pick, caches);
     await pass(1);
     let answersLeft = pick(4);

@@ -1,7 +1,6 @@
 /** The membership changes after some nodes have counted their keys, but before the last one has. Each key must be counted once. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -10,14 +9,8 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 const MOVED_MS = 3000;
 
 export function checkCountDuringRebalance(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = {
-    nodes: FIVE,
-    members: FIVE.slice(0, 3),
-    policy: oneOf(pick, SAFE_POLICIES),
-    connect: gate.connect,
-  };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { nodes: FIVE, members: FIVE.slice(0, 3), policy: oneOf(pick, SAFE_POLICIES) };
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const [counter, last, drained] = shuffled(pick, caches.slice(0, 3)) as [Cache, Cache, Cache];
     const keys = keysOf(10 + pick(20));
     for (const key of keys) await counter.set(key, 1, TTL_MS);

@@ -3,7 +3,7 @@ import type { Clock } from "@phyxius/clock";
 import { InvalidArgumentError, type KeyedOperations } from "../../../../src/index.ts";
 import { type End, endOf, API_NAMESPACE, FOREVER_MS } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
-import type { RandomInt } from "../harness/random.ts";
+import { type RandomInt, oneOf } from "../harness/random.ts";
 
 const KEY = "count";
 const ROUNDS = 3;
@@ -21,7 +21,7 @@ export function checkSums(pick: RandomInt, clock: Clock): Promise<string | null>
     const parts = caches
       .slice(0, isAlone ? 1 : 3)
       .map((each) => (isNamed ? each.namespace(API_NAMESPACE) : each));
-    const any = (): KeyedOperations => parts[pick(parts.length)] as KeyedOperations;
+    const any = (): KeyedOperations => oneOf(pick, parts);
     const [writer, counter] = [any(), any()];
     for (let round = 0; round < ROUNDS; round++) {
       const sign = pick(2) === 0 ? 1 : -1;

@@ -5,17 +5,16 @@
 import type { Clock } from "@phyxius/clock";
 import {
   type Cache,
-  createInMemoryNetwork,
   type KeyedOperations,
   NotSupportedError,
-  openCache,
   policies,
   StoreFullError,
 } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS } from "../../workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
 import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
-import type { RandomInt } from "../harness/random.ts";
+import { type RandomInt, oneOf } from "../harness/random.ts";
+import { createTestCluster } from "../harness/test-cluster.ts";
 
 const POLICIES = ["abd", "quorum", "async-primary", "paxos", "paxos"];
 /** The keys, all of equal length. The test stores values only under "old" and "two". */
@@ -44,7 +43,7 @@ export const checkLargeValues = (pick: RandomInt, clock: Clock) => onNodes(pick,
 /** With `lru`, an oversized write must fail even if a small write to the same key follows immediately. */
 export const checkOvertakenValues = (pick: RandomInt, clock: Clock) =>
   onNodes(pick, clock, async (_pick, caches, _policy, evicts, bytesMax) => {
-    const cache = caches[pick(caches.length)] as Cache;
+    const cache = oneOf(pick, caches);
     const large = endOf(cache.set("old", "x".repeat(bytesMax + pick(bytesMax))));
     const [{ error }] = await Promise.all([large, pick(2) === 0 ? cache.set("old", 1) : cache.delete("old")]);
     return !evicts || error instanceof StoreFullError
@@ -53,30 +52,21 @@ export const checkOvertakenValues = (pick: RandomInt, clock: Clock) =>
   });
 
 async function onNodes(pick: RandomInt, clock: Clock, work: typeof tryWrites): Promise<string | null> {
-  const policy = POLICIES[pick(POLICIES.length)] as string;
+  const policy = oneOf(pick, POLICIES);
   const nodes = pick(3) === 0 ? ["a"] : ["a", "b", "c"];
   const eviction = pick(3) === 0 ? "refuse" : "lru";
   const bytesMax = 100 + pick(100);
   const mayJournal = policies.find(({ name }) => name === policy)?.durability.includes("journal") === true;
   const durability = mayJournal && pick(3) === 0 ? "journal" : "memory";
-  const network = createInMemoryNetwork({ nodes });
   const setup = { clock, policy, eviction, durability, limits: { bytesMax }, start: "new" } as const;
+  const cluster = createTestCluster({ ...setup, nodes, defaultTtlMs: FOREVER_MS, random: () => 0.5 });
   const caches = await Promise.all(
-    nodes.map((node) => {
-      const disk = durability === "journal" ? new FakeDisk() : undefined;
-      return openCache({
-        ...setup,
-        defaultTtlMs: FOREVER_MS,
-        disk,
-        transport: network.join(node),
-        random: () => 0.5,
-      });
-    }),
+    nodes.map((node) => cluster.open(node, { disk: durability === "journal" ? new FakeDisk() : undefined })),
   );
   const problem = await work(pick, caches, policy, eviction === "lru", bytesMax).catch(
     (error: unknown) => `a call that had room ended with ${String(error)}`,
   );
-  await Promise.all(caches.map((cache) => cache.stop()));
+  await cluster.stop();
   return problem && `with ${policy}, ${eviction} and ${durability} on ${nodes.length} nodes, ${problem}`;
 }
 
@@ -87,14 +77,14 @@ async function tryWrites(
   evicts: boolean,
   bytesMax: number,
 ): Promise<string | null> {
-  const cache = caches[pick(caches.length)] as Cache;
+  const cache = oneOf(pick, caches);
   const part = pick(2) === 0 ? cache : cache.namespace(NAME);
   // A namespace name adds two delimiter bytes, and JSON adds two quotation marks.
   const fixedBytes = KEYS[0].length + (part === cache ? 0 : NAME.length + 2) + 2;
   /** Returns a value that occupies `bytes` together with its key. Its first character takes two bytes in UTF-8. */
   const sized = (bytes: number, letter: string): string => "\u00e9".padEnd(bytes - fixedBytes - 1, letter);
   const ways = Object.entries(WRITES).slice(0, WRITES_OF[policy] ?? 2);
-  const anyWay = (): [string, Write] => ways[pick(ways.length)] as [string, Write];
+  const anyWay = (): [string, Write] => oneOf(pick, ways);
   const smallBytes = fixedBytes + SMALL_BYTES;
   // Without eviction, make the "old" value so large that it fills the nodes exactly, or takes them over the limit.
   const oldBytes = evicts ? smallBytes : bytesMax - smallBytes + pick(2) * pick(SMALL_BYTES);
@@ -107,7 +97,7 @@ async function tryWrites(
   await store("two", sized(smallBytes, "t"));
   await store("old", sized(oldBytes, "o"));
   for (let time = 0; time < TRIES; time++) {
-    const key = KEYS[pick(KEYS.length)] as string;
+    const key = oneOf(pick, KEYS);
     const heldBytes = key === "old" ? oldBytes : smallBytes;
     const bytes = (evicts ? bytesMax : heldBytes) + 1 + pick(2) * pick(bytesMax);
     const [value, [way, write]] = [sized(bytes, "x"), anyWay()];

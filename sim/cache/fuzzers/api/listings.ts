@@ -2,8 +2,8 @@
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, isFailure, must } from "../../workload/api/api-call.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { keysOf } from "../harness/settings.ts";
 
 /** Pairs of keys with the same hash. */
 const TWINS = [
@@ -11,7 +11,7 @@ const TWINS = [
   ["key a7jy6o", "key 11czpzg"],
   ["key j0c32z", "key pjnmh9"],
 ].flat();
-const KEYS = Array.from({ length: 10 }, (_, number) => `key ${number}`);
+const KEYS = keysOf(10);
 
 /** Writes the keys, either to a namespace or to the root. Returns the namespace's name, if any. */
 async function fill(pick: RandomInt, cache: Cache, keys: readonly string[]): Promise<string | undefined> {
@@ -52,9 +52,8 @@ export function checkHashCollisionPages(pick: RandomInt): Promise<string | null>
 
 /** Keys move to other replicas between two pages of a listing. */
 export function checkListingDuringRebalance(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(2);
-  const options = { policy: oneOf(pick, SAFE_POLICIES), replication: 1, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches: [cache] }) => {
+  const options = { policy: oneOf(pick, SAFE_POLICIES), replication: 1, delayMs: 2 };
+  return inTimedCluster(pick, options, async ({ caches: [cache], links }) => {
     const namespace = await fill(pick, cache, KEYS);
     const remove = [oneOf(pick, ["b", "c"])];
     await requireListed(KEYS, cache, { namespace, count: 1 + pick(2) }, () => {

@@ -1,20 +1,17 @@
 /** Nodes process keys in batches of 16 or 64. No call may skip a key at a batch boundary. */
-import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
-import { type Cache, openCache } from "../../../../src/index.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import { computerOf } from "../../adapter/simulated-computer.ts";
+import type { Cache } from "../../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
 
 const FILE = "/values";
 
 export function checkManyKeys(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(oneOf(pick, [64, 64, 128]) + pick(3));
   const members = pick(2) === 0 ? ["a"] : ["a", "b", "c"];
-  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const hooks = hooksWithFiles();
   const options = { policy: oneOf(pick, POLICIES), members, replication: members.length, hooks };
   const namespace = oneOf(pick, [undefined, API_NAMESPACE]);
   const partOf = (cache: Cache) => (namespace === undefined ? cache : cache.namespace(namespace));
@@ -38,12 +35,9 @@ export function checkManyKeys(pick: RandomInt): Promise<string | null> {
     else await part.getOrLoadMany(keys, () => entries, { ttlMs: TTL_MS });
     await requireAll(first, "writes");
     await first.exportTo(FILE);
-    const alone = await openCache({ clock, hooks, random: () => 0.5 });
-    try {
+    await withLoneCache({ clock, hooks }, async (alone) => {
       await alone.importFrom(FILE);
       await requireAll(alone, "an export and an import");
-    } finally {
-      await alone.stop();
-    }
+    });
   });
 }

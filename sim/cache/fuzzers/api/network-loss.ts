@@ -24,13 +24,13 @@ export function checkLostNetworks(pick: RandomInt): Promise<string | null> {
 
 /** Cuts the network `afterMs` into the call. Returns whether the call failed as a result. */
 async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
-  const { cluster, links, cache, part, call, tags, deadlineMs } = trial;
+  const { cluster, cache, part, call, tags, deadlineMs } = trial;
   const what = `${trial.what} lost the network after ${afterMs} ms, and`;
   const startMs = cluster.clock.now().monoMs;
   const passedMs = (): number => cluster.clock.now().monoMs - startMs;
   const errors = (): number => part.getStats()[call.kind === "get" ? "getErrors" : "writeErrors"];
   const before = errors();
-  links.delayOf = () => (passedMs() < afterMs ? ONE_WAY_MS : Infinity);
+  cluster.links.delayOf = () => (passedMs() < afterMs ? ONE_WAY_MS : Infinity);
   const end = await account(cache, what, trial.run);
   const [error, tookMs] = [failureOf(end), passedMs()];
   const hasFailed = error instanceof UnavailableError || error instanceof IndeterminateError;

@@ -39,39 +39,34 @@ function withFault(fault: Fault): Policy {
     const node = faulty(usual.create(...parts), ["get", "set", "delete", "touch", "compareAndSet", "update"]);
     return { ...node, ...(node.alone && { alone: faulty(node.alone, ["get", "set", "update"]) }) };
   }
-  // `toJSON` makes failure reports show only the policy's name.
-  const policy = { ...usual, create, toJSON: () => usual.name };
-  return policy;
+  return { ...usual, create };
 }
 
 export function checkPolicyExceptions(pick: RandomInt): Promise<string | null> {
   const fault: Fault = { when: null, thrown: null };
   const nodes = oneOf(pick, [["a"], ["a", "b"]]);
-  return inTimedCluster(
-    pick,
-    { policy: withFault(fault), nodes, timing: QUIET },
-    async ({ caches: [cache] }) => {
-      for (let number = 1; number <= CALLS; number++) {
-        fault.when = null;
-        await cache.set(KEY, 7, TTL_MS);
-        const { version } = await cache.read(KEY);
-        const call = oneOf(pick, callsOf("paxos"))(plain(7, TTL_MS), pick);
-        fault.when = nodes.length === 1 || pick(3) === 0 ? "before" : "after";
-        fault.thrown = oneOf(pick, THROWN);
-        const what = `a policy threw ${fault.when} ${call.name}, and`;
-        const run = () => call.run({ part: cache, key: KEY, version, options: undefined });
-        const { value, error } = await account(cache, `${what} the call`, run);
-        const failure = error ?? (value as { error?: unknown } | undefined)?.error;
-        // A write with tags starts with a read. The injected error already occurs in that read, so nothing is written.
-        const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
-        const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
-        mustBe(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);
-        const reported = [
-          cache.getStats().policyErrors,
-          cache.getAuditLog({ type: "cache.policy.error" }).length,
-        ];
-        mustBe(has(reported, [number, number]), `${what} its node counted and logged`, reported, number);
-      }
-    },
-  );
+  const options = { policy: withFault(fault), nodes, timing: QUIET };
+  return inTimedCluster(pick, options, async ({ caches: [cache] }) => {
+    for (let number = 1; number <= CALLS; number++) {
+      fault.when = null;
+      await cache.set(KEY, 7, TTL_MS);
+      const { version } = await cache.read(KEY);
+      const call = oneOf(pick, callsOf("paxos"))(plain(7, TTL_MS), pick);
+      fault.when = nodes.length === 1 || pick(3) === 0 ? "before" : "after";
+      fault.thrown = oneOf(pick, THROWN);
+      const what = `a policy threw ${fault.when} ${call.name}, and`;
+      const run = () => call.run({ part: cache, key: KEY, version, options: undefined });
+      const { value, error } = await account(cache, `${what} the call`, run);
+      const failure = error ?? (value as { error?: unknown } | undefined)?.error;
+      // A write with tags starts with a read. The injected error already occurs in that read, so nothing is written.
+      const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
+      const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
+      mustBe(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);
+      const reported = [
+        cache.getStats().policyErrors,
+        cache.getAuditLog({ type: "cache.policy.error" }).length,
+      ];
+      mustBe(has(reported, [number, number]), `${what} its node counted and logged`, reported, number);
+    }
+  });
 }

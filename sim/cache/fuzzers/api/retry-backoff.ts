@@ -2,18 +2,15 @@
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 /** The first delay is exactly `retryMs`. Later delays double up to `retryMsMax`, and jitter shortens them by up to half. */
 export function checkRetryWaits(pick: RandomInt): Promise<string | null> {
   const retryMs = 40 + pick(60);
   const retryMsMax = retryMs + pick(7 * retryMs);
-  const links = createLinks(Infinity);
   const timing = { ...QUIET, retryMs, retryMsMax, deadlineMs: 9 * retryMsMax };
-  const options = { policy: oneOf(pick, ["abd", "quorum"]), timing, connect: links.connect };
-  links.delayOf = () => 1;
-  return inTimedCluster(pick, options, async ({ caches: [cache], pass }) => {
+  const options = { policy: oneOf(pick, ["abd", "quorum"]), timing, delayMs: 1 };
+  return inTimedCluster(pick, options, async ({ caches: [cache], pass, links }) => {
     await pass(10);
     links.delayOf = () => Infinity;
     await endOf(cache.set(KEY, 1));

@@ -2,7 +2,6 @@
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const WAITS = 4;
@@ -10,10 +9,9 @@ const WAITS = 4;
 export function checkRetryPhases(pick: RandomInt): Promise<string | null> {
   const retryMs = 20 + pick(20);
   const retryMsMax = retryMs * oneOf(pick, [2, 4, 8]);
-  const links = createLinks(1);
   const timing = { ...QUIET, retryMs, retryMsMax, deadlineMs: 2 * WAITS * retryMsMax };
-  const options = { policy: oneOf(pick, ["abd", "paxos"]), timing, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches: [cache], pass }) => {
+  const options = { policy: oneOf(pick, ["abd", "paxos"]), timing, delayMs: 1 };
+  return inTimedCluster(pick, options, async ({ caches: [cache], pass, links }) => {
     await pass(10);
     for (const lost of [1, 2 + pick(2)]) {
       links.sent.length = 0;

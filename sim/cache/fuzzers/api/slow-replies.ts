@@ -3,7 +3,7 @@ import { type Cache, IndeterminateError, type KeyedOperations } from "../../../.
 import { endOf, API_NAMESPACE, FOREVER_MS, isFailure, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
+import type { DelayOf } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const ONE_WAY_MS = 5;
@@ -55,10 +55,9 @@ function latestEndOf(caches: readonly Cache[], key: string): number {
  * call.
  */
 export function checkDefaultDeadlines(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(ONE_WAY_MS);
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS };
-  const options = { policy: oneOf(pick, POLICIES), timing, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches, clock }) => {
+  const options = { policy: oneOf(pick, POLICIES), timing, delayMs: ONE_WAY_MS };
+  return inTimedCluster(pick, options, async ({ caches, clock, links }) => {
     for (const [name, call] of shuffled(pick, Object.entries(CALLS)).slice(0, 7)) {
       const cache = oneOf(pick, caches);
       const part = partOf(cache, pick(3) > 0);
@@ -80,18 +79,11 @@ export function checkDefaultDeadlines(pick: RandomInt): Promise<string | null> {
 
 /** A value expires at a random step of a read. */
 export function checkExpiryDuringRead(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(ONE_WAY_MS);
   // Slow down some nodes, so that a key's replicas may respond before the replicas of its namespace or tag.
   const slow = new Set(shuffled(pick, FIVE).slice(0, oneOf(pick, [0, 2, 3])));
-  links.delayOf = (from) => (slow.has(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
+  const delayMs: DelayOf = (from) => (slow.has(from) ? 3 * ONE_WAY_MS : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
-  const options = {
-    policy: oneOf(pick, POLICIES),
-    ttlMode,
-    nodes: FIVE,
-    timing: QUIET,
-    connect: links.connect,
-  };
+  const options = { policy: oneOf(pick, POLICIES), ttlMode, nodes: FIVE, timing: QUIET, delayMs };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     async function readAtEnd(key: string): Promise<void> {
       const [[name, read], isNamed] = [oneOf(pick, Object.entries(READS)), pick(2) === 0];

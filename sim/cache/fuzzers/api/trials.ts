@@ -3,7 +3,6 @@ import type { Cache, Namespace } from "../../../../src/index.ts";
 import { type End, API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { has } from "./events-and-statistics.ts";
 import { callsOf } from "./call-effects.ts";
@@ -15,7 +14,6 @@ const USUAL_MS = 40;
 
 export interface Trial {
   readonly cluster: TimedCluster;
-  readonly links: Links;
   readonly cache: Cache;
   readonly part: Cache | Namespace;
   readonly call: Call;
@@ -40,8 +38,7 @@ export function withTrials(
   work: (draw: DrawTrial) => Promise<void>,
 ): Promise<string | null> {
   const policy = oneOf(pick, [...SAFE_POLICIES, "paxos", "paxos"]);
-  const links = createLinks(ONE_WAY_MS);
-  const setup = { policy, timing: { ...QUIET, deadlineMs: USUAL_MS }, connect: links.connect };
+  const setup = { policy, timing: { ...QUIET, deadlineMs: USUAL_MS }, delayMs: ONE_WAY_MS };
   let keys = 0;
   return inTimedCluster(pick, setup, (cluster) =>
     work(() => {
@@ -51,7 +48,7 @@ export function withTrials(
       const call = oneOf(pick, callsOf(policy))({ ...plain(7, TTL_MS), tags }, pick);
       const what = `${call.name} of a value with the tags [${tags.join()}]`;
       return async () => {
-        links.delayOf = () => ONE_WAY_MS;
+        cluster.links.delayOf = () => ONE_WAY_MS;
         const key = `key ${++keys}`;
         await part.set(key, 7, TTL_MS, { tags });
         if (pick(2) === 0) await part.touch(key, 2 * TTL_MS);
@@ -60,7 +57,7 @@ export function withTrials(
         const options = oneOf(pick, [undefined, { deadlineMs: 1 + pick(2 * USUAL_MS) }]);
         const run = () => call.run({ part, key, version, options });
         const deadlineMs = options?.deadlineMs ?? USUAL_MS;
-        return { cluster, links, cache, part, call, key, tags, version, deadlineMs, what, run };
+        return { cluster, cache, part, call, key, tags, version, deadlineMs, what, run };
       };
     }),
   );

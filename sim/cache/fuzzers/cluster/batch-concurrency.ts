@@ -3,10 +3,10 @@ import { type Cache, edgeOf } from "../../../../src/index.ts";
 import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { within } from "../harness/deadlines.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { POLICIES } from "../harness/timed-cluster.ts";
 
-const KEYS = Array.from({ length: 24 }, (_, number) => `key ${number}`);
-const POLICIES = ["abd", "quorum", "async-primary", "paxos"] as const;
-const TTL_MS = 60_000;
+const KEYS = keysOf(24);
 /** Concurrency limits to try. Undefined selects the default. */
 const LIMITS = [undefined, 1, 2, 5] as const;
 const USUAL = 16;

@@ -1,11 +1,10 @@
 /** Checks the notifications of `followChanges` against a known sequence of writes. */
-import { ms } from "@phyxius/clock";
 import type { KeyChange } from "../../../../src/index.ts";
 import { type FuzzCall, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
 
-const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
-const TTL_MS = 60_000;
+const KEYS = keysOf(6);
 const NOTIFICATION_MS = 20;
 /** How long the test waits after crashing a node. It allows for several attempts to reconnect to that node. */
 const GONE_MS = 1200;
@@ -16,34 +15,31 @@ const NEEDED_MS = 1400;
  * once after a node leaves, and not before.
  */
 export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, left } = fuzzCall;
+  const { left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  await withOwnCluster(
-    fuzzCall,
-    { policy: "abd", replication: 1 },
-    async ({ network, caches: [cache, other] }) => {
-      await cache.set("before", 1, TTL_MS);
-      const heard: (KeyChange | null)[] = [];
-      const end = await cache.followChanges((change) => void heard.push(change));
-      for (const key of KEYS) {
-        await other.set(key, 1, TTL_MS);
-        // Pause once, so that some changes are reported in a batch and others alone.
-        if (key.endsWith("3")) await clock.sleep(ms(NOTIFICATION_MS));
-      }
-      await clock.sleep(ms(NOTIFICATION_MS));
-      const keys = heard.map((change) => change?.key ?? "everything");
-      must(
-        keys.toSorted().join() === KEYS.join(),
-        `${KEYS.join()} had changed, and a program that follows changes was told of ${keys.join()}`,
-      );
-      heard.length = 0;
-      network.leave("c");
-      await clock.sleep(ms(GONE_MS));
-      end();
-      must(
-        heard.length === 1 && heard[0] === null,
-        `within ${GONE_MS} ms after a node was gone, a program was told ${heard.length} times that everything may have changed`,
-      );
-    },
-  );
+  const options = { policy: "abd", replication: 1 };
+  await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache, other], pass }) => {
+    await cache.set("before", 1, TTL_MS);
+    const heard: (KeyChange | null)[] = [];
+    const end = await cache.followChanges((change) => void heard.push(change));
+    for (const key of KEYS) {
+      await other.set(key, 1, TTL_MS);
+      // Pause once, so that some changes are reported in a batch and others alone.
+      if (key.endsWith("3")) await pass(NOTIFICATION_MS);
+    }
+    await pass(NOTIFICATION_MS);
+    const keys = heard.map((change) => change?.key ?? "everything");
+    must(
+      keys.toSorted().join() === KEYS.join(),
+      `${KEYS.join()} had changed, and a program that follows changes was told of ${keys.join()}`,
+    );
+    heard.length = 0;
+    network.leave("c");
+    await pass(GONE_MS);
+    end();
+    must(
+      heard.length === 1 && heard[0] === null,
+      `within ${GONE_MS} ms after a node was gone, a program was told ${heard.length} times that everything may have changed`,
+    );
+  });
 }

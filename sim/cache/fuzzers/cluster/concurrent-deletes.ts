@@ -4,17 +4,17 @@
  */
 import { ms } from "@phyxius/clock";
 import type { Cache, Namespace } from "../../../../src/index.ts";
-import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
 import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
 import { load } from "../../workload/api/load-methods.ts";
+import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { oneOf } from "../harness/random.ts";
 
-const POLICIES = ["abd", "quorum", "paxos"] as const;
 const REPLICAS = [1, 3] as const;
 const DELAY_MS = 20;
 const SOON_MS = 2;
-const TTL_MS = 60_000;
 const NEEDED_MS = 400;
 const KEY = "value";
 const TAG = "tag";
@@ -25,14 +25,13 @@ async function withLateNode(
   isSaidLate: boolean,
   work: (caches: OwnCluster["caches"]) => Promise<void>,
 ): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   const late = isSaidLate ? delayOutgoing : delayIncoming;
   const options = {
-    policy: choiceOf(POLICIES, fuzzCall),
+    policy: choiceOf(SAFE_POLICIES, fuzzCall),
     replication: REPLICAS[createPick(`${id} owners`)(REPLICAS.length)],
-    connect: (transport: Transport) =>
-      transport.self === "a" ? late(transport, clock, DELAY_MS) : transport,
+    connect: late("a", DELAY_MS),
   };
   await withOwnCluster(fuzzCall, options, ({ caches }) => work(caches));
 }
@@ -86,7 +85,7 @@ export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
     const [writer, other, third] = caches;
     await other.namespace(API_NAMESPACE).set("before", 1, TTL_MS);
     const writing = KEYS.map(async (key) => {
-      const write = WRITES[pick(WRITES.length)] as (typeof WRITES)[number];
+      const write = oneOf(pick, WRITES);
       const cache = pick(3) === 0 ? third : writer;
       await clock.sleep(ms(pick(2 * DELAY_MS)));
       await write(cache.namespace(API_NAMESPACE), key);

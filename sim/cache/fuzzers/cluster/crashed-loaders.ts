@@ -49,14 +49,11 @@ export async function loadAfterCrash(fuzzCall: FuzzCall): Promise<void> {
     must(waitedMs <= mostMs + LATE_MS, `a node waited ${waitedMs} ms for the load of one that is gone`);
   }
 
-  await withOwnCluster(
-    fuzzCall,
-    { policy: "abd", timing: { deadlineMs: USUAL_MS } },
-    async ({ network, caches: [gone, next, last] }) => {
-      for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
-      await clock.sleep(ms(GONE_MS));
-      network.leave("a");
-      await Promise.all([loadAll(next, WAIT_MS), clock.sleep(ms(WAIT_MS)).then(() => loadAll(last, 0))]);
-    },
-  );
+  const setup = { policy: "abd", timing: { deadlineMs: USUAL_MS } };
+  await withOwnCluster(fuzzCall, setup, async ({ network, caches: [gone, next, last] }) => {
+    for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
+    await clock.sleep(ms(GONE_MS));
+    network.leave("a");
+    await Promise.all([loadAll(next, WAIT_MS), clock.sleep(ms(WAIT_MS)).then(() => loadAll(last, 0))]);
+  });
 }

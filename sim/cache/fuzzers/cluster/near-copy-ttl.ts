@@ -1,12 +1,11 @@
 /** Tests near copies of values whose replicas disagree about the remaining TTL. */
-import { ms } from "@phyxius/clock";
-import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { type FuzzCall, createPick, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { aheadOf, delayIncoming } from "../harness/skew.ts";
+import { keysOf } from "../harness/settings.ts";
 
 /** Several keys, so that the replica sets differ. */
-const KEYS = Array.from({ length: 6 }, (_, number) => `key ${number}`);
+const KEYS = keysOf(6);
 const LASTING_MS = 60_000;
 const TTL_MS = 80;
 const BEHIND_MS = 60;
@@ -29,10 +28,9 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
     replication: 2,
     nearCopies: {},
     clockOf: (node: string) => (node === wrong ? aheadOf(clock, -BEHIND_MS) : clock),
-    connect: (transport: Transport) =>
-      transport.self === "a" ? delayIncoming(transport, clock, LATE_MS, right) : transport,
+    connect: delayIncoming("a", LATE_MS, right),
   };
-  await withOwnCluster(fuzzCall, options, async ({ caches: [reader] }) => {
+  await withOwnCluster(fuzzCall, options, async ({ caches: [reader], pass }) => {
     const keep = async (ttlMs: number): Promise<number> => {
       const sinceMs = clock.now().monoMs;
       await Promise.all(KEYS.map((key) => reader.set(key, id, ttlMs)));
@@ -42,11 +40,11 @@ export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
     // Write and read the keys once as a warm-up, because the first response from a node invalidates all of the reader's locally
     // held (near) copies.
     await keep(LASTING_MS);
-    await clock.sleep(ms(2 * LATE_MS));
+    await pass(2 * LATE_MS);
     const endsMs = (await keep(TTL_MS)) + TTL_MS;
-    await clock.sleep(ms(SOON_MS));
+    await pass(SOON_MS);
     for (const key of KEYS) reader.peek(key);
-    while (clock.now().monoMs <= endsMs + LATE_MS) await clock.sleep(ms(LATE_MS));
+    while (clock.now().monoMs <= endsMs + LATE_MS) await pass(LATE_MS);
     const kept = KEYS.find((key) => reader.peek(key) !== undefined);
     must(kept === undefined, "a near copy was read after its value had ended");
   });

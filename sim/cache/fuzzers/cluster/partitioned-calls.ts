@@ -1,5 +1,4 @@
 /** Runs every call on an isolated node. Each call must fail at its deadline, or succeed if the partition heals before then. */
-import { ms } from "@phyxius/clock";
 import {
   type Cache,
   IndeterminateError,
@@ -16,8 +15,9 @@ import {
 } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
+import { TTL_MS } from "../harness/settings.ts";
+import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
 
-const POLICIES = ["abd", "quorum", "paxos"] as const;
 /** The node's default deadline. */
 const USUAL_MS = 60;
 const TIMES_MS = [undefined, 40, 90] as const;
@@ -27,7 +27,6 @@ const BACK_MS = 15;
 const RETRY_MS = 5;
 /** Tolerance for a call that runs several timers in sequence. */
 const LATE_MS = 5;
-const TTL_MS = 60_000;
 const NEEDED_MS = 400;
 
 interface Cut {
@@ -69,29 +68,26 @@ const LOADS: Calls = {
 /** Calls `ask` on a node that crashes before it responds, or has already crashed. */
 export async function askTheDying(fuzzCall: FuzzCall): Promise<void> {
   const isAsked = createPick(fuzzCall.id)(2) === 0;
-  await withOwnCluster(
-    fuzzCall,
-    { timing: { deadlineMs: USUAL_MS } },
-    async ({ network, caches: [cache, other] }) => {
-      other.onAsk("anything", () => {
-        network.leave("b");
-        return null;
-      });
-      if (!isAsked) network.leave("b");
-      const { error } = await endOf(cache.ask("b", "anything", null));
-      must(
-        error instanceof UnavailableError,
-        `a question to a node that was killed ended with ${String(error)}`,
-      );
-    },
-  );
+  const timing = { deadlineMs: USUAL_MS };
+  await withOwnCluster(fuzzCall, { timing }, async ({ network, caches: [cache, other] }) => {
+    other.onAsk("anything", () => {
+      network.leave("b");
+      return null;
+    });
+    if (!isAsked) network.leave("b");
+    const { error } = await endOf(cache.ask("b", "anything", null));
+    must(
+      error instanceof UnavailableError,
+      `a question to a node that was killed ended with ${String(error)}`,
+    );
+  });
 }
 
 export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
   const { clock, id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   const pick = createPick(id);
-  const policy = choiceOf(POLICIES, fuzzCall);
+  const policy = choiceOf(SAFE_POLICIES, fuzzCall);
   const deadlineMs = TIMES_MS[pick(TIMES_MS.length)];
   const limit = deadlineMs === undefined ? {} : { deadlineMs };
   const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;
@@ -104,24 +100,24 @@ export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     ...(state === "silent" ? ONCE : {}),
   };
   const timing = { deadlineMs: USUAL_MS, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
-  await withOwnCluster(fuzzCall, { policy, timing }, async ({ network, caches: [cache] }) => {
+  await withOwnCluster(fuzzCall, { policy, timing }, async ({ network, caches: [cache], pass }) => {
     const part = namespace === undefined ? cache : cache.namespace(namespace);
     const endWatch = watchTimers(clock);
     if (state === "gone") for (const other of ["b", "c"]) network.leave(other);
     else network.cut(["a"], ["b", "c"]);
     // Let the node learn which peers have left. The in-memory network reports that immediately, so 1 ms is enough.
-    await clock.sleep(ms(1));
+    await pass(1);
     const sinceMs = clock.now().monoMs;
     const ending = Object.entries(calls).map(async ([name, call]) => {
       const { error } = await endOf(call({ cache, part, namespace, limit }));
       return { name, error, tookMs: clock.now().monoMs - sinceMs };
     });
-    await clock.sleep(ms(BACK_MS));
+    await pass(BACK_MS);
     if (areBack) network.heal();
     const ends = await Promise.all(ending);
     // A pause of the simulated machine would invalidate the timings. Sleep briefly, so that `watchTimers` can detect one before
     // the results are checked.
-    await clock.sleep(ms(1));
+    await pass(1);
     if (!endWatch()) return;
     for (const { name, error, tookMs } of ends) {
       const what = `${name} of a node that reached nobody`;

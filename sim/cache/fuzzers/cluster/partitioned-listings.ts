@@ -9,9 +9,11 @@ import {
   must,
 } from "../../workload/api/api-call.ts";
 import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
+import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { oneOf } from "../harness/random.ts";
+import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
 
-const KEYS = Array.from({ length: 12 }, (_, number) => `key ${number}`);
-const POLICIES = ["abd", "quorum", "paxos"] as const;
+const KEYS = keysOf(12);
 const REPLICAS = [1, 1, 3] as const;
 /** The partitions to try. Node "a" runs the listing, and may reach two nodes that cannot reach each other. */
 const CUTS: readonly (readonly [one: readonly string[], others: readonly string[]])[] = [
@@ -26,7 +28,6 @@ const PER_PAGE = 4;
 const USUAL_MS = 15;
 const PAGE_MS = 30;
 const RETRY_MS = 4;
-const TTL_MS = 60_000;
 const NEEDED_MS = 500;
 const LAST_MS = 150;
 
@@ -36,10 +37,10 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
   if (deadlineMs < NEEDED_MS) return;
   const untilMs = clock.now().monoMs + deadlineMs - LAST_MS;
   const pick = createPick(id);
-  const replication = REPLICAS[pick(REPLICAS.length)] as number;
+  const replication = oneOf(pick, REPLICAS);
   const timing = { deadlineMs: USUAL_MS, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
   const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;
-  const options = { policy: choiceOf(POLICIES, fuzzCall), replication, timing };
+  const options = { policy: choiceOf(SAFE_POLICIES, fuzzCall), replication, timing };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache, other] }) => {
     const part = namespace === undefined ? cache : cache.namespace(namespace);
     // Tag the values, so that a listing must reach each tag's replicas to know whether a key exists.
@@ -47,7 +48,7 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
     const listed: string[] = [];
     for (let from: number | null = 0; from !== null;) {
       if (clock.now().monoMs > untilMs) return;
-      const cut = CUTS[pick(CUTS.length)] as (typeof CUTS)[number];
+      const cut = oneOf(pick, CUTS);
       const page = await whileCut(network, cut, replication, () =>
         cache.listKeys({ namespace, from: from as number, count: PER_PAGE, deadlineMs: PAGE_MS }),
       );

@@ -4,8 +4,8 @@ import { type Cache, type KeyedOperations, NotSupportedError } from "../../../..
 import { type FuzzCall, createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
+import { TTL_MS } from "../harness/settings.ts";
 
-const TTL_MS = 60_000;
 const SHORT_MS = 20;
 const NEEDED_MS = 200;
 

@@ -1,13 +1,12 @@
 /** Nodes of a small cluster return after a partition, or after a crash that lost their memory. */
-import { ms } from "@phyxius/clock";
 import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
+import { TTL_MS } from "../harness/settings.ts";
 
 /** Keys that each have a different first replica. */
 const KEYS = ["one", "two", "three"];
-const TTL_MS = 60_000;
 const RETRY_MS = 5;
 const SOON_MS = 10;
 /** The duration of the partition. It is longer than a node waits before it takes over a key. */
@@ -18,15 +17,15 @@ const NOTHING_COUNTED = { writesLost: 0, deposed: 0 };
 
 /** A restarted node that reaches no peer must not report a miss. Once the partition heals, it must find the values. */
 export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { id, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   const options = {
     policy: "async-primary",
     timing: { retryMs: RETRY_MS, retryMsMax: RETRY_MS },
   };
-  await withOwnCluster(fuzzCall, options, async ({ network, caches: [, other], restart }) => {
+  await withOwnCluster(fuzzCall, options, async ({ network, caches: [, other], restart, pass }) => {
     for (const key of KEYS) await other.set(key, id, TTL_MS);
-    await clock.sleep(ms(SOON_MS));
+    await pass(SOON_MS);
     network.cut(["a"], ["b", "c"]);
     const back = restart("a");
     const limit = { deadlineMs: CUT_MS };
@@ -47,23 +46,27 @@ export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
   if (left().deadlineMs < NEEDED_MS) return;
   const timing = { retryMs: RETRY_MS, retryMsMax: RETRY_MS };
   const options = { waitForOthersMs: WAIT_MS, ttlMs: TTL_MS };
-  await withOwnCluster(fuzzCall, { policy: "abd", timing }, async ({ caches: [gone, next], restart }) => {
-    for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
-    await clock.sleep(ms(SOON_MS));
-    const isBefore = createPick(id)(2) === 0;
-    const loadAll = () => Promise.all(KEYS.map((key) => load(number, next, key, () => id, options)));
-    const waiting = isBefore ? loadAll() : null;
-    restart("a");
-    await clock.sleep(ms(SOON_MS));
-    const endWatch = watchTimers(clock);
-    const sinceMs = clock.now().monoMs;
-    await (waiting ?? loadAll());
-    const tookMs = clock.now().monoMs - sinceMs;
-    // If the machine paused, let the timer watchdog run first so that it detects the pause.
-    await clock.sleep(ms(1));
-    const isLate = endWatch() && tookMs > WAIT_MS / 2;
-    must(!isLate, `a node waited ${tookMs} ms for the load of one that had restarted`);
-  });
+  await withOwnCluster(
+    fuzzCall,
+    { policy: "abd", timing },
+    async ({ caches: [gone, next], restart, pass }) => {
+      for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
+      await pass(SOON_MS);
+      const isBefore = createPick(id)(2) === 0;
+      const loadAll = () => Promise.all(KEYS.map((key) => load(number, next, key, () => id, options)));
+      const waiting = isBefore ? loadAll() : null;
+      restart("a");
+      await pass(SOON_MS);
+      const endWatch = watchTimers(clock);
+      const sinceMs = clock.now().monoMs;
+      await (waiting ?? loadAll());
+      const tookMs = clock.now().monoMs - sinceMs;
+      // If the machine paused, let the timer watchdog run first so that it detects the pause.
+      await pass(1);
+      const isLate = endWatch() && tookMs > WAIT_MS / 2;
+      must(!isLate, `a node waited ${tookMs} ms for the load of one that had restarted`);
+    },
+  );
 }
 
 /** Another node takes over the keys of a partitioned primary. The old primary must report exactly how many writes it lost. */
@@ -76,12 +79,12 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
     timing: { retryMs: RETRY_MS, retryMsMax: RETRY_MS, healthMs: RETRY_MS },
     health: { suspectedAfter: 2 },
   };
-  await withOwnCluster(fuzzCall, options, async ({ network, caches }) => {
+  await withOwnCluster(fuzzCall, options, async ({ network, caches, pass }) => {
     const [first, other] = caches;
     for (const key of KEYS) {
       for (let time = pick(3); time > 0; time--) await other.set(key, "before", TTL_MS);
     }
-    await clock.sleep(ms(SOON_MS));
+    await pass(SOON_MS);
     network.cut(["a"], ["b", "c"]);
     const endWatch = watchTimers(clock);
     let lost = 0;
@@ -95,10 +98,10 @@ export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
         lost++;
       }
     }
-    await clock.sleep(ms(CUT_MS));
+    await pass(CUT_MS);
     for (const key of led) await other.set(key, "after", TTL_MS);
     network.heal();
-    await clock.sleep(ms(CUT_MS));
+    await pass(CUT_MS);
     if (!endWatch()) return;
     for (const key of led) {
       for (const cache of caches) {

@@ -5,7 +5,7 @@ import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Revision, Version } from "../../../../src/base/version.ts";
 import { BRANCHES, DEPTH_MAX, type TreePath } from "../../../../src/base/tree-path.ts";
 import type { HeldVersion, Json, Message } from "../../../../src/base/messages.ts";
-import type { RandomInt } from "../harness/random.ts";
+import { type RandomInt, oneOf } from "../harness/random.ts";
 
 /** Boundaries at which a varint grows by a byte, or at which 32-bit shifts would lose bits. */
 const NUMBERS = [
@@ -46,12 +46,10 @@ const ITEMS_MAX = 4;
 type Draw<Type> = (pick: RandomInt) => Type;
 type Fields<Type extends Message["type"]> = Omit<Extract<Message, { readonly type: Type }>, "type">;
 
-const oneOf = <Type>(choices: readonly Type[], pick: RandomInt): Type =>
-  choices[pick(choices.length)] as Type;
-const number: Draw<number> = (pick) => oneOf(NUMBERS, pick);
+const number: Draw<number> = (pick) => oneOf(pick, NUMBERS);
 /** Incarnations and revisions count from 1. */
 const ordinal: Draw<number> = (pick) => Math.max(1, number(pick));
-const text: Draw<string> = (pick) => (pick(LONG_TEXT_IN) === 0 ? LONG_TEXT : oneOf(TEXTS, pick));
+const text: Draw<string> = (pick) => (pick(LONG_TEXT_IN) === 0 ? LONG_TEXT : oneOf(pick, TEXTS));
 const flag: Draw<boolean> = (pick) => pick(2) === 0;
 const maybe = <Type>(draw: Draw<Type>, pick: RandomInt): Type | null => (flag(pick) ? draw(pick) : null);
 
@@ -75,7 +73,7 @@ function record(pick: RandomInt): CacheRecord {
     key: text(pick),
     version: version(pick),
     value: maybe(text, pick),
-    expireAtMs: oneOf(TIMES, pick),
+    expireAtMs: oneOf(pick, TIMES),
     operation: number(pick),
   };
   return flag(pick) ? plain : { ...plain, changes: many(version, pick) };
@@ -111,7 +109,7 @@ const reply = (pick: RandomInt) => ({
   known: many(() => ({ node: text(pick), incarnation: number(pick) }), pick),
 });
 const channel = (pick: RandomInt) => ({ channel: number(pick), sequence: number(pick) });
-const policy = (pick: RandomInt) => ({ record: maybe(record, pick), body: oneOf(BODIES, pick) });
+const policy = (pick: RandomInt) => ({ record: maybe(record, pick), body: oneOf(pick, BODIES) });
 
 const MESSAGES: { readonly [Type in Message["type"]]: Draw<Fields<Type>> } = {
   read: (pick) => ({ ...request(pick), key: text(pick), wants: flag(pick) ? "record" : "version" }),
@@ -132,7 +130,7 @@ const MESSAGES: { readonly [Type in Message["type"]]: Draw<Fields<Type>> } = {
       { isStored: true, newer: version(pick) },
       { isStored: false, isAhead: true },
     ];
-    return { ...reply(pick), ...oneOf(ends, pick) };
+    return { ...reply(pick), ...oneOf(pick, ends) };
   },
   erase: (pick) => ({ ...request(pick), key: text(pick) }),
   ping: request,
@@ -166,7 +164,7 @@ const MESSAGES: { readonly [Type in Message["type"]]: Draw<Fields<Type>> } = {
     ...reply(pick),
     ...channel(pick),
     isWatched: flag(pick),
-    remainingMs: maybe(() => oneOf(TIMES, pick), pick),
+    remainingMs: maybe(() => oneOf(pick, TIMES), pick),
   }),
   renew: request,
   "renew-reply": (pick) => ({ ...reply(pick), ...channel(pick) }),
@@ -192,6 +190,6 @@ const MESSAGES: { readonly [Type in Message["type"]]: Draw<Fields<Type>> } = {
 const TYPES = Object.keys(MESSAGES) as readonly Message["type"][];
 
 export function drawMessage(pick: RandomInt): Message {
-  const type = oneOf(TYPES, pick);
+  const type = oneOf(pick, TYPES);
   return { type, ...MESSAGES[type](pick) } as Message;
 }

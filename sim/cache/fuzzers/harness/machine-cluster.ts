@@ -10,6 +10,7 @@ const NODES = ["a", "b", "c"] as const;
 
 export interface OwnCluster {
   readonly network: InMemoryNetwork;
+  readonly pass: (durationMs: number) => Promise<void>;
   readonly caches: readonly [Cache, Cache, Cache];
   /** Crashes the node and restarts it with empty memory. */
   readonly restart: (node: string) => Cache;
@@ -32,12 +33,13 @@ export async function withOwnCluster<Result>(
     pick: createPick(id),
   });
   const caches = [create("a"), create("b"), create("c")] as const;
+  const pass = (durationMs: number): Promise<void> => clock.sleep(ms(durationMs));
   const endWatch = watchTimers(clock);
   try {
-    return await work({ network, caches, restart: (node) => create(node, { start: "rejoin" }) });
+    return await work({ network, pass, caches, restart: (node) => create(node, { start: "rejoin" }) });
   } catch (error) {
     // If the machine paused, let the timer watchdog run first so that it detects the pause.
-    await clock.sleep(ms(1));
+    await pass(1);
     must(!isFailure(error) || !endWatch(), `in a small cluster, an operation ended with ${String(error)}`);
     throw error;
   } finally {

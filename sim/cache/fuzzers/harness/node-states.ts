@@ -3,6 +3,8 @@ import type { Cache } from "../../../../src/index.ts";
 
 export const votes = (cache: Cache): boolean => cache.getStateSnapshot().catchUp.isDone;
 
+export const namesOf = (caches: readonly Cache[]): string[] => caches.map(({ self }) => self);
+
 export const incarnationOf = (cache: Cache): number =>
   cache.getStateSnapshot().incarnations.get(cache.self) ?? 1;
 

@@ -11,5 +11,12 @@ export const QUIET = { ...NO_REPAIR, healthMs: 60_000 };
 /** When the store is nearly full, an expired or deleted key must free its space within this time. */
 export const SOON_MS = 4000;
 
+export function without<Item>(
+  items: readonly Item[],
+  ...excluded: readonly (Item | null | undefined)[]
+): Item[] {
+  return items.filter((item) => !excluded.includes(item));
+}
+
 export const keysOf = (count: number): string[] =>
   Array.from({ length: count }, (_, number) => `key ${number}`);

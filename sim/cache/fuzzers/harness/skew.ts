@@ -1,25 +1,28 @@
 /** Adds clock skew or message delay to individual nodes of a small cluster. */
 import { type Clock, ms } from "@phyxius/clock";
-import type { Transport } from "../../../../src/wire/transport/transport.ts";
+import type { Connect } from "./test-cluster.ts";
 
 /** Delays the node's incoming messages: all of them, or only those from the node `only`. */
-export function delayIncoming(transport: Transport, clock: Clock, byMs: number, only?: string): Transport {
-  return {
+export function delayIncoming(node: string, byMs: number, only?: string): Connect {
+  return (transport, clock) => ({
     ...transport,
     onFrame(receive) {
       transport.onFrame((from, frame) => {
-        if (only !== undefined && from !== only) receive(from, frame);
+        if (transport.self !== node || (only !== undefined && from !== only)) receive(from, frame);
         else void clock.sleep(ms(byMs)).then(() => receive(from, frame));
       });
     },
-  };
+  });
 }
 
-export function delayOutgoing(transport: Transport, clock: Clock, byMs: number): Transport {
-  return {
+export function delayOutgoing(node: string, byMs: number): Connect {
+  return (transport, clock) => ({
     ...transport,
-    send: (to, frame) => void clock.sleep(ms(byMs)).then(() => transport.send(to, frame)),
-  };
+    send(to, frame) {
+      if (transport.self !== node) transport.send(to, frame);
+      else void clock.sleep(ms(byMs)).then(() => transport.send(to, frame));
+    },
+  });
 }
 
 /** The offset of one clock from another. Changing the fields steps the clock. */

@@ -3,6 +3,7 @@
  * uses virtual time, `withOwnCluster` uses a simulated machine's clock, and the unit tests' `createCluster` advances it manually.
  */
 import type { Clock } from "@phyxius/clock";
+import { type Hooks, NO_HOOKS } from "../../../../src/base/hooks.ts";
 import {
   type Cache,
   type CacheSetup,
@@ -15,12 +16,16 @@ import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { FakeDisk } from "./fake-disk.ts";
 import type { RandomInt } from "./random.ts";
 
+export type Connect = (transport: Transport, clock: Clock) => Transport;
+
 /** Options shared by all nodes, plus hooks to customize individual nodes. */
 export interface TestNodeOptions extends Omit<CacheSetup, "transport" | "clock"> {
   /** Gives a node its own clock in place of the shared one. */
   readonly clockOf?: (node: string, clock: Clock) => Clock;
   /** Wraps a node's transport, for example to delay or drop messages. */
-  readonly connect?: (transport: Transport, clock: Clock) => Transport;
+  readonly connect?: Connect;
+  /** Overrides the sizes of the nodes' internal buffers and batches. */
+  readonly sizes?: Hooks["sizes"];
 }
 
 export interface TestClusterOptions extends TestNodeOptions {
@@ -65,6 +70,7 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
     latencyMs,
     clockOf,
     connect,
+    sizes,
     create = createCache,
     open = openCache,
     ...common
@@ -78,6 +84,7 @@ export function createTestCluster(options: TestClusterOptions): TestCluster {
     const transport = { ...network.join(node), ...(hidesStarts && { starts: undefined }) };
     return {
       ...common,
+      ...(sizes !== undefined && { hooks: { ...NO_HOOKS, ...common.hooks, sizes } }),
       ...own,
       ...(disk !== undefined && { durability: "journal", disk }),
       ...(pick !== undefined && { random: randomOf(pick) }),

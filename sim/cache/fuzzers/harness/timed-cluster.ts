@@ -5,6 +5,8 @@ import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-t
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { messageTypeOf } from "../../../../src/wire/message-kind.ts";
 import { failedByItself } from "../../monitors/failure-events.ts";
+import { Gate } from "./held-frames.ts";
+import { Links, type DelayOf } from "./watched-links.ts";
 import type { RandomInt } from "./random.ts";
 import { FakeDisk } from "./fake-disk.ts";
 import { createTestCluster, type TestNodeOptions } from "./test-cluster.ts";
@@ -18,7 +20,11 @@ const NODES = ["a", "b", "c"];
 const STIRS_MAX = 200_000;
 
 export interface TimedCluster extends VirtualTime {
+  readonly pick: RandomInt;
   readonly network: InMemoryNetwork;
+  /** Holds back the messages that match its rule, before `links` sees them. */
+  readonly gate: Gate;
+  readonly links: Links;
   /** The caches, in the same order as the `nodes` option. */
   readonly caches: readonly [Cache, Cache, Cache, ...Cache[]];
   /** Crashes these nodes together, and restarts them with empty memory. They keep their write-ahead logs unless `start` is given. */
@@ -28,6 +34,8 @@ export interface TimedCluster extends VirtualTime {
 export interface TimedOptions extends TestNodeOptions {
   /** The node names. The default is "a", "b" and "c". */
   readonly nodes?: readonly string[];
+  /** The initial delay of messages, which `links.delayOf` can change. By default, messages arrive synchronously. */
+  readonly delayMs?: number | DelayOf;
   /** If set, the nodes have write-ahead logs, and each sync takes this long. */
   readonly syncMs?: number | undefined;
   /** Overrides `limits` for individual nodes, by node name. */
@@ -40,7 +48,8 @@ export async function inTimedCluster(
   options: TimedOptions,
   work: (cluster: TimedCluster) => Promise<string | null | void>,
 ): Promise<string | null> {
-  const { nodes = NODES, syncMs, limitsOf, connect, ...setup } = options;
+  const { nodes = NODES, delayMs, syncMs, limitsOf, connect, ...setup } = options;
+  const [gate, links] = [new Gate(), new Links(delayMs)];
   const time = createVirtualTime();
   const { clock, pass, stir, drive } = time;
   let crash: string | null = null;
@@ -51,7 +60,8 @@ export async function inTimedCluster(
       if (time.stirsAtOnce() < STIRS_MAX) plain.send(to, frame);
       else crash ??= `no time passed, and ${plain.self} sent ${to} one ${messageTypeOf(frame)} after another`;
     }
-    return connect?.({ ...plain, send }, clock) ?? { ...plain, send };
+    const transport = gate.connect(links.connect({ ...plain, send }, clock));
+    return connect?.(transport, clock) ?? transport;
   }
 
   const cluster = createTestCluster({ ...setup, nodes, clock, pick, connect: guarded });
@@ -74,11 +84,15 @@ export async function inTimedCluster(
     return Promise.all(killed.map((node) => open(node, start)));
   };
 
+  const { network } = cluster;
   const working = Promise.all(nodes.map((node) => open(node, "new"))).then((caches) =>
-    work({ ...time, network: cluster.network, caches: caches as [Cache, Cache, Cache], restart }),
+    work({ ...time, pick, network, gate, links, caches: caches as [Cache, Cache, Cache], restart }),
   );
   const failure = await drive(working);
   const stopFailure = await drive(cluster.stop());
   const problem = crash ?? failure ?? stopFailure;
-  return problem === null ? null : `in a small cluster with ${JSON.stringify(options)}: ${problem}`;
+  const policy = typeof setup.policy === "object" ? setup.policy.name : setup.policy;
+  return problem === null
+    ? null
+    : `in a small cluster with ${JSON.stringify({ ...options, policy })}: ${problem}`;
 }

@@ -7,7 +7,5 @@ export function withKits(name: string): [Policy, PolicyKit[]] {
   const usual = policyNamed(name) as Policy;
   const kits: PolicyKit[] = [];
   const create: Policy["create"] = (kit) => (kits.push(kit), usual.create(kit));
-  // `toJSON` makes failure reports show only the policy's name.
-  const policy = { ...usual, create, toJSON: () => name };
-  return [policy, kits];
+  return [{ ...usual, create }, kits];
 }

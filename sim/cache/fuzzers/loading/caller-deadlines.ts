@@ -7,7 +7,6 @@ import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { LOADS, OTHER_WRITES, type PartCall, READS, storesOf } from "./namespace-calls.ts";
 import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
@@ -26,8 +25,6 @@ const COUNTED_READS: Readonly<Record<string, PartCall>> = {
 type NamedCall = readonly [name: string, call: PartCall];
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
-  readonly links: Links;
   readonly part: Namespace;
   readonly answeredTrips: number;
   readonly what: string;
@@ -37,11 +34,11 @@ interface Scene extends TimedCluster {
 const hasSteps = ([name]: NamedCall): boolean => name in LOADS || name.endsWith("Many");
 
 export function checkPerCallerDeadlines(pick: RandomInt): Promise<string | null> {
-  const [links, policy, timing] = [createLinks(0), oneOf(pick, POLICIES), { ...QUIET, deadlineMs: USUAL_MS }];
+  const [policy, timing] = [oneOf(pick, POLICIES), { ...QUIET, deadlineMs: USUAL_MS }];
   const calls = Object.entries({ ...COUNTED_READS, ...LOADS, ...OTHER_WRITES, ...storesOf(policy) });
-  return inTimedCluster(pick, { policy, ...WITH_GUEST, timing, connect: links.connect }, async (cluster) => {
+  return inTimedCluster(pick, { policy, ...WITH_GUEST, timing, delayMs: 0 }, async (cluster) => {
     for (const answeredTrips of [0, 1, 1 + pick(3)]) {
-      links.delayOf = () => 0;
+      cluster.links.delayOf = () => 0;
       const place = await drawNamespace(pick, cluster.caches);
       const part = place.at(named(cluster.caches, GUEST));
       // In half of the tests, write a key first. Without that write, the node may not learn that the namespace was cleared until
@@ -49,7 +46,7 @@ export function checkPerCallerDeadlines(pick: RandomInt): Promise<string | null>
       if (pick(2) === 0) await part.set("other", 0, TTL_MS);
       await cluster.pass(1);
       const what = `nothing came after ${answeredTrips} round trips in ${place.text}`;
-      const [scene, before] = [{ ...cluster, pick, links, part, answeredTrips, what }, countsOf(part)];
+      const [scene, before] = [{ ...cluster, part, answeredTrips, what }, countsOf(part)];
       const counted = await tryCalls(
         scene,
         calls.filter((call) => !hasSteps(call)),

@@ -1,14 +1,12 @@
 /** Two nodes clear a namespace concurrently, and one writes to it between the clears. Afterwards, both must see the same values. */
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 export function checkConcurrentClears(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, [...SAFE_POLICIES, "abd", "abd"]), connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { policy: oneOf(pick, [...SAFE_POLICIES, "abd", "abd"]) };
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const [quick = caches[0], slow = caches[1]] = shuffled(pick, caches);
     const [used, other] = [quick.namespace(API_NAMESPACE), slow.namespace(API_NAMESPACE)];
     if (pick(2) === 0) await used.clear();

@@ -2,7 +2,6 @@
  * Interleaves listings of the same and different namespaces while keys are added. A listing must contain every key that existed
  * at its first page, and no key that a read would miss. Counts must be exact, even while a node is unresponsive.
  */
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE, TTL_MS, QUIET } from "../harness/settings.ts";
@@ -31,20 +30,14 @@ interface Listing {
 export function checkConcurrentListings(pick: RandomInt): Promise<string | null> {
   const [policy, replication] = [oneOf(pick, POLICIES), oneOf(pick, [1, 3, 3])];
   const sizes = oneOf(pick, [{}, { listingsBegun: 1 }, { bytesPerKeyPage: 8 }]);
-  const options = {
-    policy,
-    replication,
-    nodes: FIVE.slice(0, 3 + pick(2)),
-    hooks: { ...NO_HOOKS, sizes },
-    timing: QUIET,
-  };
+  const options = { policy, replication, nodes: FIVE.slice(0, 3 + pick(2)), sizes, timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
     const { caches, network } = cluster;
-    const { places, inhabitants } = await populate(pick, cluster, 7);
+    const { places, inhabitants } = await populate(cluster, 7);
     const keysIn = (place: Place): string[] =>
       inhabitants.filter((each) => each.place === place && isLive(each)).map(({ key }) => key);
     const present = new Map(places.map((place) => [place, keysIn(place)]));
-    await takeTurns(pick, cluster, present);
+    await takeTurns(cluster, present);
     await requireAll(oneOf(pick, caches), present, "all nodes answered");
     if (replication === 1 || !SAFE_POLICIES.includes(policy)) return;
     const [asked, silent] = pick(2) === 0 ? [caches[0], caches[1]] : [caches[2], caches[0]];
@@ -70,7 +63,7 @@ async function listFrom(from: number, cache: Cache, namespace: string | undefine
   return [...keys, ...(next === null ? [] : await listFrom(next, cache, namespace))];
 }
 
-async function takeTurns(pick: RandomInt, { caches, pass }: TimedCluster, present: Present): Promise<void> {
+async function takeTurns({ pick, caches, pass }: TimedCluster, present: Present): Promise<void> {
   const [places, usual] = [[...present.keys()], oneOf(pick, [...present.keys()])];
   const listings = new Set<Listing>();
   for (let step = 0; step < STEPS || listings.size > 0; step++) {

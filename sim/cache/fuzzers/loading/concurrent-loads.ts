@@ -9,10 +9,8 @@ import { hasRecord, named } from "../harness/node-states.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { WITH_GUEST, GUEST } from "./places.ts";
 
-const MEMBERS = ["a", "b", "c"];
-/** The name of a node that is not a member, and so has purged no tombstones itself. */
-const GUEST = "guest";
 const OTHER = "other";
 const TIMING = { expiryMs: 20, repairMs: 100, graceMs: 400 };
 const STEPS_MAX = 100;
@@ -20,7 +18,7 @@ const WRITES_MAX = 6;
 
 export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, [...POLICIES, "abd"]);
-  const options = { policy, nodes: [...MEMBERS, GUEST], members: MEMBERS, timing: TIMING };
+  const options = { policy, ...WITH_GUEST, timing: TIMING };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     /** Starts a load, and returns the function that lets it finish. */
     function begin(cache: Cache, key: string): () => Promise<unknown> {
@@ -40,7 +38,7 @@ export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
     let [key, ends] = ["", [] as (() => Promise<unknown>)[]];
     for (let step = 0; countHolders() > 0; step++) {
       must(step < STEPS_MAX, "the owners kept a deleted key long after its grace");
-      if (countHolders() === MEMBERS.length) {
+      if (countHolders() === WITH_GUEST.members.length) {
         for (const end of ends) await end();
         key = `key ${step}`;
         ends = [begin(early, key)];

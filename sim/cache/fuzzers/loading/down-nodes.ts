@@ -6,9 +6,8 @@ import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { suspects } from "../harness/node-states.ts";
-import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { FIVE, keysOf, TTL_MS, QUIET, without } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { drawNamespace, NO_NAMESPACE, type Place } from "./places.ts";
 
@@ -26,41 +25,31 @@ interface Call {
 
 export function checkLoadsWithNodesDown(pick: RandomInt): Promise<string | null> {
   const [policy, way] = [oneOf(pick, SAFE_POLICIES), oneOf(pick, WAYS)];
-  const options = {
-    policy,
-    nodes: FIVE,
-    timing: { ...QUIET, healthMs: HEALTH_MS },
-    connect: createLinks(1).connect,
-  };
+  const options = { policy, nodes: FIVE, timing: { ...QUIET, healthMs: HEALTH_MS }, delayMs: 1 };
   return inTimedCluster(pick, options, async (cluster) => {
     const { caches, network, pass, until } = cluster;
     const [cache, rival, ...others] = shuffled(pick, caches) as [Cache, Cache, ...Cache[]];
     const gone = others.slice(pick(2)).map(({ self }) => self);
-    const calls = await drawCalls(pick, cluster, cache);
+    const calls = await drawCalls(cluster, cache);
     const leave = (): void => gone.forEach((node) => network.leave(node));
     if (way === "had left") leave();
     else if (way === "left meanwhile") {
       // Start some loads of the same keys on another node first, so that the node under test has to queue behind them.
-      for (const call of calls) if (pick(2) === 0) void endOf(loadSlowly(pick, cluster, rival, call));
+      for (const call of calls) if (pick(2) === 0) void endOf(loadSlowly(cluster, rival, call));
       void pass(LOAD_MS).then(leave);
     } else {
-      network.cut(
-        gone,
-        FIVE.filter((node) => !gone.includes(node)),
-      );
+      network.cut(gone, without(FIVE, ...gone));
       await until(5 * HEALTH_MS, () =>
         caches.every((each) => gone.includes(each.self) || suspects(each, gone)),
       );
     }
     await pass(10);
-    await Promise.all(
-      calls.map((call) => requireSoon(pick, cluster, cache, call, `${gone.length} nodes ${way}`)),
-    );
+    await Promise.all(calls.map((call) => requireSoon(cluster, cache, call, `${gone.length} nodes ${way}`)));
   });
 }
 
 /** Draws the loads to run. Some keys already have a tagged value, which a read may return only after checking the tag. */
-async function drawCalls(pick: RandomInt, { caches }: TimedCluster, cache: Cache): Promise<Call[]> {
+async function drawCalls({ pick, caches }: TimedCluster, cache: Cache): Promise<Call[]> {
   const places = [NO_NAMESPACE, await drawNamespace(pick, caches), await drawNamespace(pick, caches)];
   const calls = keysOf(16).map(async (key): Promise<Call> => {
     const [place, tags] = [oneOf(pick, [NO_NAMESPACE, ...places]), pick(2) === 0 ? [`tag ${pick(100)}`] : []];
@@ -71,27 +60,20 @@ async function drawCalls(pick: RandomInt, { caches }: TimedCluster, cache: Cache
 }
 
 function loadSlowly(
-  pick: RandomInt,
-  { pass }: TimedCluster,
+  { pick, pass }: TimedCluster,
   cache: Cache,
   { key, place, options }: Call,
 ): Promise<unknown> {
   return load(pick(6), place.at(cache), key, () => pass(LOAD_MS).then(() => key), options);
 }
 
-async function requireSoon(
-  pick: RandomInt,
-  cluster: TimedCluster,
-  cache: Cache,
-  call: Call,
-  what: string,
-): Promise<void> {
+async function requireSoon(cluster: TimedCluster, cache: Cache, call: Call, what: string): Promise<void> {
   const { key, place, options } = call;
   // Sometimes start a plain read of the same key first. That read waits for the nodes that are down, and it must not delay the
   // load.
-  if (pick(3) === 0) void endOf(place.at(cache).getMany([key]));
+  if (cluster.pick(3) === 0) void endOf(place.at(cache).getMany([key]));
   const startMs = cluster.clock.now().monoMs;
-  const value = await loadSlowly(pick, cluster, cache, call);
+  const value = await loadSlowly(cluster, cache, call);
   const tookMs = cluster.clock.now().monoMs - startMs;
   const seen = `a load in ${place.text} with ${JSON.stringify(options)} gave ${String(value)} after ${tookMs} ms`;
   must(value === key && tookMs < SOON_MS, `${what}, and ${seen}`);

@@ -1,31 +1,19 @@
 /** A load must not wait for replicas that the network has reported as down. */
-import type { Clock } from "@phyxius/clock";
-import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
-import { FIVE, KEY, PATIENT, QUIET } from "../harness/settings.ts";
+import { FIVE, KEY, PATIENT, QUIET, without } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const SOON_MS = 50;
 
 export function checkLoadsWithReplicasDown(pick: RandomInt): Promise<string | null> {
-  const [gate, links] = [new Gate(), createLinks(1)];
-  const options = {
-    policy: oneOf(pick, SAFE_POLICIES),
-    nodes: FIVE,
-    timing: QUIET,
-    connect: (transport: Transport, clock: Clock) => gate.connect(links.connect(transport, clock)),
-  };
-  return inTimedCluster(pick, options, async ({ caches, network, clock, pass }) => {
+  const options = { policy: oneOf(pick, SAFE_POLICIES), nodes: FIVE, timing: QUIET, delayMs: 1 };
+  return inTimedCluster(pick, options, async ({ caches, network, clock, pass, gate }) => {
     const gone = shuffled(pick, replicasAmong(FIVE)).slice(pick(2));
-    const cache = named(
-      caches,
-      shuffled(pick, FIVE).find((node) => !gone.includes(node)),
-    );
+    const cache = named(caches, without(shuffled(pick, FIVE), ...gone)[0]);
     await pass(10);
     const leave = (): void => gone.forEach((node) => network.leave(node));
     // The replicas go down either before the load or while it waits for their responses. In the second case, the network reports

@@ -6,19 +6,16 @@ import {
   UnavailableError,
 } from "../../../../src/index.ts";
 import { generationKeyOf } from "../../../../src/base/key-names.ts";
-import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { createCodec } from "../../../../src/wire/codec.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
-import { TTL_MS } from "../harness/settings.ts";
-import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
+import { TTL_MS, keysOf } from "../harness/settings.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const KEY = "value";
 const LATE_MS = 10;
-const codec = createCodec({ frameBytesMax: 16_777_216 });
 
 /**
  * Just after a loader on a slow node has read from its data source, the data changes and one of the value's tags is deleted. The
@@ -26,10 +23,10 @@ const codec = createCodec({ frameBytesMax: 16_777_216 });
  */
 export function checkTagAfterRead(pick: RandomInt): Promise<string | null> {
   const late = oneOf(pick, [delayOutgoing, delayOutgoing, delayIncoming]);
-  const options: TimedOptions = {
+  const options = {
     policy: oneOf(pick, POLICIES),
     replication: oneOf(pick, [1, 3]),
-    connect: (transport, clock) => (transport.self === "a" ? late(transport, clock, LATE_MS) : transport),
+    connect: late("a", LATE_MS),
   };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const [slow, other] = caches;
@@ -69,15 +66,7 @@ export function checkPartialClear(pick: RandomInt): Promise<string | null> {
   const name = `${API_NAMESPACE} ${pick(100)}`;
   const group = generationKeyOf(name);
   const replicas = createPlacement({ nodes: NODES, replication: 3 }).ownersOf(group);
-  let isLost = false;
-  const connect = (transport: Transport): Transport => ({
-    ...transport,
-    send(to, frame) {
-      const message = isLost ? codec.decode(frame) : null;
-      if (message?.type !== "store" || message.record.key !== group) transport.send(to, frame);
-    },
-  });
-  return inTimedCluster(pick, { policy: "quorum", nodes: NODES, connect }, async ({ caches, network }) => {
+  return inTimedCluster(pick, { policy: "quorum", nodes: NODES }, async ({ caches, network, gate }) => {
     const only = oneOf(pick, replicas);
     const clearer = caches[NODES.indexOf(only)] as Cache;
     const client = caches.find(({ self }) => !replicas.includes(self)) as Cache;
@@ -85,7 +74,7 @@ export function checkPartialClear(pick: RandomInt): Promise<string | null> {
     const part = (): KeyedOperations => (pick(2) === 0 ? kept : client.namespace(name));
     if (pick(2) === 0) await clearer.namespace(name).clear();
     await part().set(KEY, "old", TTL_MS);
-    isLost = true;
+    gate.rule = (_from, _to, message) => message.type === "store" && message.record.key === group;
     await endOf(clearer.namespace(name).clear({ deadlineMs: LATE_MS }));
     network.cut([client.self], [replicas.find((replica) => replica !== only) as string]);
     await oneOf(pick, READS)(part());
@@ -104,7 +93,7 @@ export function checkPartialClear(pick: RandomInt): Promise<string | null> {
   });
 }
 
-const KEYS = Array.from({ length: 8 }, (_, number) => `key ${number}`);
+const KEYS = keysOf(8);
 
 /** Some replicas of the tags are unreachable. A listing or count must be exact or fail. */
 export function checkListedTags(pick: RandomInt): Promise<string | null> {

@@ -2,14 +2,11 @@
  * Exports keys in every state, and imports them into a cluster that has its own writes and deletions. The import must store
  * exactly the values that those have not superseded, keep their expiry, stale period and tags, and report correct counts.
  */
-import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
-import { type Cache, openCache } from "../../../../src/index.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import { computerOf } from "../../adapter/simulated-computer.ts";
+import type { Cache } from "../../../../src/index.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
 import { type Inhabitant, isLive, LIVE_TAGS, populate, type Population } from "./population.ts";
 import { mustBeSame } from "./same.ts";
 
@@ -20,11 +17,11 @@ type Held = Map<Inhabitant, readonly [status: string, value: string]>;
 
 export function checkExportAndImport(pick: RandomInt): Promise<string | null> {
   const sizes = oneOf(pick, [{}, { snapshotBytesPerPart: 300 }]);
-  const hooks = { ...NO_HOOKS, sizes, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const hooks = { ...hooksWithFiles(), sizes };
   const policy = oneOf(pick, POLICIES);
   return inTimedCluster(pick, { policy, hooks, timing: QUIET }, async (cluster) => {
     const { caches, clock, pass } = cluster;
-    const population = await populate(pick, cluster, 7);
+    const population = await populate(cluster, 7);
     const exported = population.inhabitants.filter((each) => isLive(each) || each.fate === "stale");
     mustBeSame(await oneOf(pick, caches).exportTo(FILE), { values: exported.length }, "an export gave");
     await pass(1 + pick(100));
@@ -34,25 +31,13 @@ export function checkExportAndImport(pick: RandomInt): Promise<string | null> {
       [0, exported.length],
       "a cluster imported its own export, and stored and skipped",
     );
-    const next = await openCache({
-      clock,
-      hooks,
-      policy: oneOf(pick, POLICIES),
-      timing: QUIET,
-      random: () => 0.5,
-    });
-    await importInto(pick, cluster, next, { ...population, inhabitants: exported }).finally(() =>
-      next.stop(),
-    );
+    const setup = { clock, hooks, policy: oneOf(pick, POLICIES), timing: QUIET };
+    await withLoneCache(setup, (next) => importInto(cluster, next, { ...population, inhabitants: exported }));
   });
 }
 
-async function importInto(
-  pick: RandomInt,
-  cluster: TimedCluster,
-  next: Cache,
-  { places, inhabitants }: Population,
-): Promise<void> {
+async function importInto({ pick, clock }: TimedCluster, next: Cache, population: Population): Promise<void> {
+  const { places, inhabitants } = population;
   const [tag, cleared] = [oneOf(pick, [...LIVE_TAGS, null, null]), oneOf(pick, [...places, null])?.name];
   if (tag !== null) await next.deleteTag(tag);
   if (cleared !== undefined) await next.namespace(cleared).clear();
@@ -76,7 +61,7 @@ async function importInto(
   };
   mustBeSame(await next.importFrom(FILE), counts, `${what} an import gave`);
   for (const { place, key, freshUntilMs } of stored.filter(isLive)) {
-    const leftMs = freshUntilMs - cluster.clock.now().monoMs;
+    const leftMs = freshUntilMs - clock.now().monoMs;
     mustBeSame(await place.at(next).remainingMs(key), leftMs, `${what} the time of an imported value was`);
   }
   await requireHeld(next, inhabitants, held, `${what} after an import`);

@@ -2,17 +2,13 @@
  * Runs imports during an outage, during writes, after tombstones were purged, and from a cluster that has cleared its namespaces
  * differently. An import must report correct counts, and never resurrect deleted data.
  */
-import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
-import { type Cache, type Imported, openCache, UnavailableError } from "../../../../src/index.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import { computerOf } from "../../adapter/simulated-computer.ts";
-import { must } from "../../workload/api/api-call.ts";
+import { type Cache, type Imported, UnavailableError } from "../../../../src/index.ts";
+import { must, entriesOf } from "../../workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
 import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
 import { GUEST, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
 
@@ -22,38 +18,27 @@ const TIMING = { ...QUIET, graceMs: 1500, expiryMs: 300, deadlineMs: 100 };
 const BRIEF_MS = 300;
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly policy: string;
   /** Runs `work` on a new single-node cache that uses the same simulated file system as the cluster. */
   readonly alone: (work: (cache: Cache) => Promise<unknown>) => Promise<unknown>;
 }
 
 export function checkImportFaults(pick: RandomInt): Promise<string | null> {
-  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const hooks = hooksWithFiles();
   const setup = { policy: oneOf(pick, POLICIES), hooks, timing: TIMING, defaultTtlMs: BRIEF_MS };
-  return inTimedCluster(
-    pick,
-    { ...setup, ...WITH_GUEST, connect: createLinks(1).connect },
-    async (cluster) => {
-      async function alone(work: (cache: Cache) => Promise<unknown>): Promise<unknown> {
-        const cache = await openCache({ ...setup, clock: cluster.clock, random: () => 0.5 });
-        return work(cache).finally(() => cache.stop());
-      }
-      const scene = { ...cluster, pick, policy: setup.policy, alone };
-      await importIntoTwin(scene);
-      await alone(async (old) => {
-        await old.setMany(
-          [...KEYS, KEY].map((key) => [key, "old"]),
-          TTL_MS,
-        );
-        await old.exportTo(FILE);
-      });
-      await importCutOff(scene);
-      await importBesideWrites(scene);
-      await importAfterForgetting(scene);
-      await exportTogether(scene);
-    },
-  );
+  return inTimedCluster(pick, { ...setup, ...WITH_GUEST, delayMs: 1 }, async (cluster) => {
+    const alone: Scene["alone"] = (work) => withLoneCache({ ...setup, clock: cluster.clock }, work);
+    const scene = { ...cluster, policy: setup.policy, alone };
+    await importIntoTwin(scene);
+    await alone(async (old) => {
+      await old.setMany(entriesOf([...KEYS, KEY], "old"), TTL_MS);
+      await old.exportTo(FILE);
+    });
+    await importCutOff(scene);
+    await importBesideWrites(scene);
+    await importAfterForgetting(scene);
+    await exportTogether(scene);
+  });
 }
 
 const countsOf = ({ stored, skipped, failed }: Imported): object => ({ stored, skipped, failed });

@@ -2,18 +2,15 @@
  * A node's reads of generations, the records that say whether a namespace was cleared or a tag deleted, are delayed. This must
  * not bring back old values or extend TTLs.
  */
-import { type Clock, ms } from "@phyxius/clock";
-import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
-import { type Cache, createInMemoryNetwork, type KeyedOperations, openCache } from "../../../../src/index.ts";
-import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import { computerOf } from "../../adapter/simulated-computer.ts";
+import { ms } from "@phyxius/clock";
+import { type Cache, createInMemoryNetwork, type KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { createVirtualTime } from "../harness/virtual-time.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import type { Connect } from "../harness/test-cluster.ts";
+import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
 
 const KEY = "value";
 const DELAYS_MS = [0, 0, 10, 40, 40];
@@ -22,7 +19,7 @@ const LOOK_MS = 10;
 const LOOKS = 10;
 
 /** Returns a transport wrapper that delays each outgoing message by `delayMs()`. */
-function delaying(delayMs: () => number): (transport: Transport, clock: Clock) => Transport {
+function delaying(delayMs: () => number): Connect {
   return (transport, clock) => ({
     ...transport,
     send(to, frame) {
@@ -68,7 +65,7 @@ export function checkLateWritesAfterClear(pick: RandomInt): Promise<string | nul
 /** During an export, a node must check over slow links whether its values were cleared. The delay must not extend their TTLs. */
 export function checkSlowExport(pick: RandomInt): Promise<string | null> {
   let lateMs = 0;
-  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const hooks = hooksWithFiles();
   const options = { policy: oneOf(pick, POLICIES), hooks, connect: delaying(() => lateMs) };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const cache = oneOf(pick, caches);
@@ -79,8 +76,7 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
     await pass(LOOK_MS);
     lateMs = 1 + pick(40);
     await cache.exportTo("/values");
-    const alone = await openCache({ clock, hooks, random: () => 0.5 });
-    try {
+    await withLoneCache({ clock, hooks }, async (alone) => {
       await alone.importFrom("/values");
       const leftMs = await (name === null ? alone : alone.namespace(name)).remainingMs(KEY);
       const trueMs = endMs - clock.now().monoMs;
@@ -88,9 +84,7 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
         leftMs === trueMs,
         `a value had ${trueMs} ms left, and after an export and an import ${leftMs} ms`,
       );
-    } finally {
-      await alone.stop();
-    }
+    });
   });
 }
 
@@ -100,19 +94,16 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
  */
 export function checkIdenticalClears(pick: RandomInt): Promise<string | null> {
   const { clock, pass, drive } = createVirtualTime();
-  const hooks = { ...NO_HOOKS, files: createSnapshotFiles(computerOf(new FileTree(() => 0))) };
+  const hooks = hooksWithFiles();
   const [policy, isTag] = [oneOf(pick, POLICIES), pick(2) === 0];
   const partOf = (cache: Cache): KeyedOperations => (isTag ? cache : cache.namespace(API_NAMESPACE));
 
   async function afterClearing(work: (cache: Cache) => Promise<void>): Promise<void> {
     const transport = createInMemoryNetwork({ nodes: ["a"] }).join("a");
-    const cache = await openCache({ clock, hooks, policy, transport, start: "new", random: () => 0.5 });
-    try {
+    await withLoneCache({ clock, hooks, policy, transport, start: "new" }, async (cache) => {
       await (isTag ? cache.deleteTag("tag") : cache.namespace(API_NAMESPACE).clear());
       await work(cache);
-    } finally {
-      await cache.stop();
-    }
+    });
   }
 
   async function moveValue(): Promise<void> {

@@ -4,11 +4,10 @@
  */
 import { type Cache, type KeyedOperations, type ManyOptions } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
-import { must } from "../../workload/api/api-call.ts";
+import { must, entriesOf } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { drawPlace, GUEST, type Place, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
@@ -19,7 +18,6 @@ const LOADER_MS = 7;
 const SOON_MS = 20;
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly place: Place;
   readonly cache: Cache;
   readonly part: KeyedOperations;
@@ -33,27 +31,17 @@ type ManyCall = (
 
 const CALLS: Readonly<Record<string, ManyCall>> = {
   getMany: (part, keys, options) => part.getMany(keys, options),
-  setMany: (part, keys, options) =>
-    part.setMany(
-      keys.map((key) => [key, 1]),
-      TTL_MS,
-      options,
-    ),
+  setMany: (part, keys, options) => part.setMany(entriesOf(keys, 1), TTL_MS, options),
   getOrLoadMany: (part, keys, options) => part.getOrLoadMany(keys, () => new Map(), options),
   "getOrLoadMany that never ends": (part, keys, { deadlineMs = 50, ...options }) =>
     part.getOrLoadMany(keys, () => new Promise<never>(() => {}), { ...options, deadlineMs }),
 };
 
 export function checkLoadBatches(pick: RandomInt): Promise<string | null> {
-  const options = {
-    policy: oneOf(pick, POLICIES),
-    ...WITH_GUEST,
-    timing: QUIET,
-    connect: createLinks(1).connect,
-  };
+  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: QUIET, delayMs: 1 };
   return inTimedCluster(pick, options, async (cluster) => {
     const [place, cache] = [await drawPlace(pick, cluster.caches), named(cluster.caches, GUEST)];
-    const scene = { ...cluster, pick, place, cache, part: place.at(cache) };
+    const scene = { ...cluster, place, cache, part: place.at(cache) };
     await loadInBatches(scene);
     await loadAfterOthers(scene);
     for (const [name, call] of Object.entries(CALLS)) await keepLimits(scene, name, call);

@@ -32,16 +32,11 @@ export function checkLoadCallers(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication: oneOf(pick, [1, 3]), timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
     const place = await drawPlace(pick, cluster.caches);
-    await Promise.all(keysOf(5).map((key) => crowd(pick, cluster, place, key)));
+    await Promise.all(keysOf(5).map((key) => crowd(cluster, place, key)));
   });
 }
 
-async function crowd(
-  pick: RandomInt,
-  { caches, clock, pass }: TimedCluster,
-  place: Place,
-  key: string,
-): Promise<void> {
+async function crowd({ pick, caches, clock, pass }: TimedCluster, place: Place, key: string): Promise<void> {
   const [part, zeroMs] = [place.at(oneOf(pick, caches)), clock.now().monoMs];
   const nowMs = (): number => clock.now().monoMs - zeroMs;
   const [ttlMs, isDecided] = [oneOf(pick, [2 * BEAT_MS, 5 * BEAT_MS, TTL_MS]), pick(2) === 0];

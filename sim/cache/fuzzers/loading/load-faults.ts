@@ -10,7 +10,6 @@ import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { KEY, NO_REPAIR, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const DEADLINE_MS = 50;
@@ -31,7 +30,7 @@ export function checkLoaderTimeouts(pick: RandomInt): Promise<string | null> {
   ] as const);
   const loadMs = pick(3) === 0 ? undefined : 3 * DEADLINE_MS + pick(500);
   const limitMs = loadMs ?? USUAL_LOAD_MS;
-  const options = { policy: oneOf(pick, POLICIES), timing: TIMING, connect: createLinks(1).connect };
+  const options = { policy: oneOf(pick, POLICIES), timing: TIMING, delayMs: 1 };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const [cache, startsMs] = [oneOf(pick, caches), [] as number[]];
     // A loader may use a cache itself, and so throw the cache's own error types.
@@ -101,7 +100,7 @@ export function checkLoadsWithoutLookup(pick: RandomInt): Promise<string | null>
 
 /** The batch loader must be called once with exactly the missing keys, and the results must keep the order of the keys. */
 export function checkBatchLoaderCall(pick: RandomInt): Promise<string | null> {
-  const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, connect: createLinks(1).connect };
+  const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, delayMs: 1 };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const cache = oneOf(pick, caches);
     const keys = Array.from(

@@ -4,7 +4,7 @@ import { endOf, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 2;
@@ -22,23 +22,19 @@ export function checkLoadQueues(pick: RandomInt): Promise<string | null> {
   const replica = oneOf(pick, ["there", "there", "suspected", "just gone"] as const);
   const gone = replica === "there" ? undefined : replicasAmong(FIVE)[0];
   const policy = oneOf(pick, gone === undefined ? POLICIES : SAFE_POLICIES);
-  const options = { policy, nodes: FIVE, timing: NO_REPAIR, connect: createLinks(TRIP_MS / 2).connect };
+  const options = { policy, nodes: FIVE, timing: NO_REPAIR, delayMs: TRIP_MS / 2 };
   return inTimedCluster(pick, options, async (cluster) => {
     if (gone !== undefined) cluster.network.leave(gone);
     const askers = cluster.caches.filter(({ self }) => self !== gone);
     const suspects = (cache: Cache) => cache.getStateSnapshot().nodes.some(({ isSuspected }) => isSuspected);
     await cluster.pass(TRIP_MS);
     if (replica === "suspected") while (!askers.every(suspects)) await cluster.pass(1000);
-    await Promise.all([KEY, "other"].map((key) => standInLine(pick, cluster, askers, key)));
+    await Promise.all([KEY, "other"].map((key) => standInLine(cluster, askers, key)));
   });
 }
 
-async function standInLine(
-  pick: RandomInt,
-  { clock, pass }: TimedCluster,
-  askers: readonly Cache[],
-  key: string,
-): Promise<void> {
+async function standInLine(cluster: TimedCluster, askers: readonly Cache[], key: string): Promise<void> {
+  const { pick, clock, pass } = cluster;
   const ends = [...Array.from({ length: pick(3) }, () => oneOf(pick, ["fails", "unkept"])), "kept"];
   const [kept, tookMs] = [oneOf(pick, ["kept", "kept", undefined]), oneOf(pick, [30, 60, 150])];
   const what = `nodes waited for each other's loads (${ends.join(", ")})`;
@@ -72,11 +68,7 @@ async function standInLine(
 
 /** `waitForOthersMs` may add two round trips to a load, and none to a hit. Only one node may refresh a stale value. */
 export function checkLoadQueueCosts(pick: RandomInt): Promise<string | null> {
-  const options = {
-    policy: oneOf(pick, POLICIES),
-    timing: NO_REPAIR,
-    connect: createLinks(TRIP_MS / 2).connect,
-  };
+  const options = { policy: oneOf(pick, POLICIES), timing: NO_REPAIR, delayMs: TRIP_MS / 2 };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const [cache, way] = [oneOf(pick, caches), pick(6)];
     const tripsOf = async (waitForOthersMs: number, isHit: boolean): Promise<number> => {

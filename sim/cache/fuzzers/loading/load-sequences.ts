@@ -17,9 +17,7 @@ const RUNS = 6;
 const STEPS_PER_RUN = 6;
 const SET_MS = 50;
 
-interface Scene {
-  readonly pick: RandomInt;
-  readonly cluster: TimedCluster;
+interface Scene extends TimedCluster {
   readonly place: Place;
   readonly models: readonly KeyModel[];
   readonly hasVersions: boolean;
@@ -42,7 +40,7 @@ export function checkLoadSequences(pick: RandomInt): Promise<string | null> {
       kept: undefined,
       failures: new Map(),
     }));
-    const scene = { pick, cluster, place, models, hasVersions };
+    const scene = { ...cluster, place, models, hasVersions };
     for (let run = 0; run < RUNS; run++) {
       const model = oneOf(pick, models);
       for (let step = 0; step < STEPS_PER_RUN; step++) await takeStep(scene, model);
@@ -51,20 +49,20 @@ export function checkLoadSequences(pick: RandomInt): Promise<string | null> {
 }
 
 async function takeStep(scene: Scene, model: KeyModel): Promise<void> {
-  const { pick, cluster, place, hasVersions } = scene;
-  const [cache, drawn] = [cluster.caches[pick(6) === 0 ? 1 : 0], drawLoad(pick, hasVersions)];
+  const { pick, caches, pass, place, hasVersions } = scene;
+  const [cache, drawn] = [caches[pick(6) === 0 ? 1 : 0], drawLoad(pick, hasVersions)];
   const meanwhile = pick(6) === 0 ? () => disturb(scene, model, cache, drawn.options.tags) : null;
-  await tryLoad(pick, cluster, { cache, place, model, drawn, disturb: meanwhile });
+  await tryLoad(scene, { cache, place, model, drawn, disturb: meanwhile });
   if (pick(2) === 0) await look(scene, model);
   if (pick(8) === 0 || model.kept?.untilMs === Infinity) await disturb(scene, model, cache);
-  await cluster.pass(drawWaitMs(scene, model, cache));
+  await pass(drawWaitMs(scene, model, cache));
 }
 
 /**
  * Draws a wait that usually ends at a boundary, or 1 ms before it. The boundaries are the times at which the value goes stale,
  * the value expires, and the pause after a failed load ends.
  */
-function drawWaitMs({ pick, cluster }: Scene, { kept, failures, pauseMs }: KeyModel, cache: Cache): number {
+function drawWaitMs({ pick, clock }: Scene, { kept, failures, pauseMs }: KeyModel, cache: Cache): number {
   const pausedUntilMs = (failures.get(cache)?.atMs ?? Infinity) + (pauseMs ?? STALE_PAUSE_MS);
   const { freshUntilMs = Infinity, untilMs = Infinity } = kept ?? {};
   const momentMs = oneOf(pick, [
@@ -73,7 +71,7 @@ function drawWaitMs({ pick, cluster }: Scene, { kept, failures, pauseMs }: KeyMo
     oneOf(pick, [freshUntilMs, untilMs]),
     pausedUntilMs,
   ]);
-  const waitMs = momentMs - oneOf(pick, [0, 0, 0, 1]) - cluster.clock.now().monoMs;
+  const waitMs = momentMs - oneOf(pick, [0, 0, 0, 1]) - clock.now().monoMs;
   return waitMs > 0 && waitMs < Infinity ? waitMs : 1;
 }
 
@@ -84,9 +82,9 @@ async function disturb(
   loading: Cache,
   tags: readonly string[] = [],
 ): Promise<boolean> {
-  const { pick, cluster, place, models, hasVersions } = scene;
+  const { pick, caches, clock, place, models, hasVersions } = scene;
   // Without versions, a load notices only the writes of its own node.
-  const cache = hasVersions ? oneOf(pick, cluster.caches) : loading;
+  const cache = hasVersions ? oneOf(pick, caches) : loading;
   const kind = oneOf(pick, ["set", "delete", ...(hasVersions ? ["tag", "tag", "clear"] : [])]);
   if (kind === "tag") {
     const tag = oneOf(pick, TAGS);
@@ -99,14 +97,17 @@ async function disturb(
     for (const each of models) each.kept = undefined;
     return true;
   }
-  const untilMs = cluster.clock.now().monoMs + SET_MS;
+  const untilMs = clock.now().monoMs + SET_MS;
   await (kind === "set" ? place.at(cache).set(model.key, "set", SET_MS) : place.at(cache).delete(model.key));
   model.kept = kind === "set" ? { value: "set", freshUntilMs: untilMs, untilMs, tags: [] } : undefined;
   return true;
 }
 
-async function look({ pick, cluster, place, hasVersions }: Scene, { key, kept }: KeyModel): Promise<void> {
-  const [part, nowMs] = [place.at(oneOf(pick, cluster.caches)), cluster.clock.now().monoMs];
+async function look(
+  { pick, caches, clock, place, hasVersions }: Scene,
+  { key, kept }: KeyModel,
+): Promise<void> {
+  const [part, nowMs] = [place.at(oneOf(pick, caches)), clock.now().monoMs];
   const [status, found] = [statusOf(kept, nowMs), await part.lookup(key)];
   const what = `${place.text} had to hold ${JSON.stringify(kept)} at ${nowMs}, and`;
   mustBeSame(found.status, status === "stale" ? "miss" : status, `${what} a lookup was a`);

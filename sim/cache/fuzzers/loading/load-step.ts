@@ -1,8 +1,7 @@
 /** Runs one loading call, and checks its result, events and counters against the documentation. */
 import { type Cache, LoadError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
-import type { VirtualTime } from "../harness/virtual-time.ts";
-import type { RandomInt } from "../harness/random.ts";
+import type { TimedCluster } from "../harness/timed-cluster.ts";
 import { type DrawnLoad, type Kept, keptOf, LOAD_MS, type Status, statusOf } from "./drawn-loads.ts";
 import type { Place } from "./places.ts";
 import { mustBeSame } from "./same.ts";
@@ -36,10 +35,10 @@ interface LoadStep {
 }
 
 /** Makes the call, waits for its load to finish, and updates the model. */
-export async function tryLoad(pick: RandomInt, time: VirtualTime, step: LoadStep): Promise<void> {
+export async function tryLoad(cluster: TimedCluster, step: LoadStep): Promise<void> {
   const { cache, place, model, drawn, disturb } = step;
   const { key, pauseMs, kept, failures } = model;
-  const [startMs, failed] = [time.clock.now().monoMs, failures.get(cache)];
+  const [startMs, failed] = [cluster.clock.now().monoMs, failures.get(cache)];
   const status = statusOf(kept, startMs);
   const pausedForMs = pauseMs ?? (status === "stale" ? STALE_PAUSE_MS : 0);
   const isPaused = failed !== undefined && startMs < failed.atMs + pausedForMs;
@@ -47,7 +46,7 @@ export async function tryLoad(pick: RandomInt, time: VirtualTime, step: LoadStep
   const what = `a call in ${place.text} met a ${status}${isPaused ? " in a pause" : ""}, with ${given}, and`;
   let isOutdated = false;
   const meanwhile = async (): Promise<void> => void (isOutdated = (await disturb?.()) ?? false);
-  const seen = await watchLoad(pick, time, { cache, place, key, drawn, pauseMs, meanwhile });
+  const seen = await watchLoad(cluster, { cache, place, key, drawn, pauseMs, meanwhile });
 
   const loads = (status === "miss" || status === "stale") && !isPaused;
   mustBeSame(seen.asked, loads ? [key] : [], `${what} its loader was asked for`);

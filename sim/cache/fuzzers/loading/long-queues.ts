@@ -5,7 +5,6 @@ import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { drawPlace, GUEST, type Place, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
@@ -21,16 +20,13 @@ const FATES = ["stored", "deleted", "untagged"] as const;
 type Fate = (typeof FATES)[number];
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly place: Place;
-  readonly links: Links;
 }
 
 export function checkLongLoadQueues(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(1);
-  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: links.connect };
+  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, delayMs: 1 };
   return inTimedCluster(pick, options, async (cluster) => {
-    const scene = { ...cluster, pick, links, place: await drawPlace(pick, cluster.caches) };
+    const scene = { ...cluster, place: await drawPlace(pick, cluster.caches) };
     await Promise.all([
       leaveLine(scene),
       refreshInLine(scene),

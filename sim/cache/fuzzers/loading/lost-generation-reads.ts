@@ -5,7 +5,6 @@
 import type { Namespace } from "../../../../src/index.ts";
 import { isGenerationKey } from "../../../../src/base/key-names.ts";
 import type { Message } from "../../../../src/base/messages.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
@@ -15,7 +14,6 @@ import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
 export const TIMING = { ...QUIET, deadlineMs: 100, retryMs: 10, retryMsMax: 10 };
 
 export interface LoadingScene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly place: NamedPlace;
   /** The namespace as accessed through a non-member node. `lose` drops that node's checks of whether the namespace was cleared. */
   readonly part: Namespace;
@@ -29,16 +27,15 @@ export function withLostQuestions(
   pick: RandomInt,
   work: (scene: LoadingScene) => Promise<void>,
 ): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING, connect: gate.connect };
-  function lose(isLost: boolean): void {
-    gate.rule = isLost ? (from, _to, message) => from === GUEST && isOfGeneration(message) : null;
-  }
+  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing: TIMING };
   return inTimedCluster(pick, options, async (cluster) => {
+    function lose(isLost: boolean): void {
+      cluster.gate.rule = isLost ? (from, _to, message) => from === GUEST && isOfGeneration(message) : null;
+    }
     const place = await drawNamespace(pick, cluster.caches);
     const part = place.at(named(cluster.caches, GUEST));
     await part.set("first", 1, TTL_MS);
     await part.get("first");
-    await work({ ...cluster, pick, place, part, lose });
+    await work({ ...cluster, place, part, lose });
   });
 }

@@ -3,11 +3,10 @@
  * clear must survive, and be cached as near copies again.
  */
 import type { Namespace } from "../../../../src/index.ts";
-import { endOf, must } from "../../workload/api/api-call.ts";
+import { endOf, must, entriesOf } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { LOADS, READS, storesOf } from "./namespace-calls.ts";
 import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
@@ -17,26 +16,18 @@ const LATE_MS = 40;
 const SETTLE_MS = 10;
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly policy: string;
-  readonly links: Links;
   readonly place: NamedPlace;
   /** The namespace as accessed through the node that keeps near copies. */
   readonly part: Namespace;
 }
 
 export function checkClearsWithNearCopies(pick: RandomInt): Promise<string | null> {
-  const [links, policy] = [createLinks(1), oneOf(pick, POLICIES)];
-  const options = {
-    policy,
-    ...WITH_GUEST,
-    nearCopies: { staleMsMax: STALE_MS },
-    timing: QUIET,
-    connect: links.connect,
-  };
+  const policy = oneOf(pick, POLICIES);
+  const options = { policy, ...WITH_GUEST, nearCopies: { staleMsMax: STALE_MS }, timing: QUIET, delayMs: 1 };
   return inTimedCluster(pick, options, async (cluster) => {
     const place = await drawNamespace(pick, cluster.caches);
-    const scene = { ...cluster, pick, policy, links, place, part: place.at(named(cluster.caches, GUEST)) };
+    const scene = { ...cluster, policy, place, part: place.at(named(cluster.caches, GUEST)) };
     for (const story of shuffled(pick, [clearElsewhere, clearHere, clearHere, writeAfterClearing])) {
       await keepCopy(scene);
       await story(scene);
@@ -98,13 +89,7 @@ async function clearHere(scene: Scene): Promise<void> {
 async function writeAfterClearing({ caches, policy, place, part }: Scene): Promise<void> {
   const [other, what] = [place.at(caches[0]), `another node cleared ${place.text}, and the next`];
   await other.clear();
-  await other.setMany(
-    [
-      ["deleted", 1],
-      ["touched", 1],
-    ],
-    TTL_MS,
-  );
+  await other.setMany(entriesOf(["deleted", "touched"], 1), TTL_MS);
   const stores = Object.entries(storesOf(policy)).map(async ([name, store]) => {
     await store(part, name);
     must((await other.read(name)).value === 1, `${what} ${name} was lost`);

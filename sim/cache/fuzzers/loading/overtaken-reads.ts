@@ -1,6 +1,5 @@
 /** A namespace is cleared while responses to an earlier read are in flight. Later reads must not reuse those responses. */
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -14,16 +13,9 @@ const STALE_MS = 200;
  * node must see the clear immediately, so in that case the reading node does the clearing.
  */
 export function checkOvertakenGenerationReads(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
   const nearCopies = oneOf(pick, [undefined, { staleMsMax: STALE_MS }]);
-  const options = {
-    policy: oneOf(pick, POLICIES),
-    ...WITH_GUEST,
-    nearCopies,
-    timing: QUIET,
-    connect: gate.connect,
-  };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, nearCopies, timing: QUIET };
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const place = await drawNamespace(pick, caches);
     const guest = named(caches, GUEST);
     const part = place.at(guest);

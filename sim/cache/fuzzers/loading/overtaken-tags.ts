@@ -3,7 +3,7 @@ import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
 import { TTL_MS } from "../harness/settings.ts";
-import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
+import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const LATE_MS = 10;
@@ -26,10 +26,7 @@ function inEachGap(
   race: (race: Race) => Promise<void>,
 ): Promise<string | null> {
   const late = oneOf(pick, [delayOutgoing, delayIncoming]);
-  const options: TimedOptions = {
-    policy: oneOf(pick, policies),
-    connect: (transport, clock) => (transport.self === "a" ? late(transport, clock, LATE_MS) : transport),
-  };
+  const options = { policy: oneOf(pick, policies), connect: late("a", LATE_MS) };
   const partOf = pick(3) === 0 ? (cache: Cache) => cache.namespace(API_NAMESPACE) : (cache: Cache) => cache;
   return inTimedCluster(pick, options, async ({ caches: [first, cache], pass }) => {
     const races = Array.from({ length: MOMENTS }, (_, gap) => {

@@ -2,7 +2,7 @@
 import type { Cache } from "../../../../src/index.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { type TimedCluster } from "../harness/timed-cluster.ts";
-import { oneOf, type RandomInt } from "../harness/random.ts";
+import { oneOf } from "../harness/random.ts";
 import { namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
 
 /** Tags that do not hide their values. "new tag" was never deleted, and "used tag" was deleted before any value had it. */
@@ -41,11 +41,8 @@ export const isLive = ({ fate }: Inhabitant): boolean =>
   fate === "set" || fate === "endless" || fate === "loaded";
 
 /** Fills the cluster. One namespace has already been cleared, and its name is a prefix of the other namespace's name. */
-export async function populate(
-  pick: RandomInt,
-  { caches, clock, pass }: TimedCluster,
-  keysEach: number,
-): Promise<Population> {
+export async function populate(cluster: TimedCluster, keysEach: number): Promise<Population> {
+  const { pick, caches, clock, pass } = cluster;
   const [cleared, any] = [namespaceOf("part"), (): Cache => oneOf(pick, caches)];
   const places = [NO_NAMESPACE, cleared, namespaceOf("part two")];
   await cleared.at(any()).set("cleared", 1, TTL_MS);

@@ -8,7 +8,6 @@ import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { drawPlace, GUEST, type Place, WITH_GUEST } from "./places.ts";
 import { mustBeSame } from "./same.ts";
@@ -21,18 +20,16 @@ const CALLERS = 3;
 const VALUE = { list: ["loaded"] };
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly place: Place;
   readonly guest: Cache;
 }
 
 export function checkSharedLoadResults(pick: RandomInt): Promise<string | null> {
   const timing = { ...QUIET, deadlineMs: DEADLINE_MS, expiryMs: TTL_MS };
-  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing, connect: createLinks(3).connect };
+  const options = { policy: oneOf(pick, POLICIES), ...WITH_GUEST, timing, delayMs: 3 };
   return inTimedCluster(pick, options, async (cluster) => {
     const scene = {
       ...cluster,
-      pick,
       place: await drawPlace(pick, cluster.caches),
       guest: named(cluster.caches, GUEST),
     };

@@ -3,7 +3,7 @@
  * unresponsive nodes are fewer than a write quorum.
  */
 import { type Cache, UnavailableError } from "../../../../src/index.ts";
-import { endOf, must } from "../../workload/api/api-call.ts";
+import { endOf, must, entriesOf } from "../../workload/api/api-call.ts";
 import { suspects } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -18,10 +18,7 @@ export function checkSilentListings(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, POLICIES), replication, nodes: FIVE, timing: TIMING };
   return inTimedCluster(pick, options, async ({ caches, network, pass, until }) => {
     const [cache, ...others] = shuffled(pick, caches) as [Cache, ...Cache[]];
-    await cache.setMany(
-      KEYS.map((key) => [key, 1]),
-      TTL_MS,
-    );
+    await cache.setMany(entriesOf(KEYS, 1), TTL_MS);
     await pass(1);
     const silent: string[] = [];
     for (const { self } of others.slice(0, replication)) {

@@ -27,19 +27,14 @@ const CAPACITIES = [
 export function checkSlowLoads(pick: RandomInt): Promise<string | null> {
   const [policy, capacity] = [oneOf(pick, POLICIES), oneOf(pick, CAPACITIES)];
   const options = { policy, ...capacity, timing: { expiryMs: ROUND_MS, retryMs: ROUND_MS / 2 } };
-  return inTimedCluster(pick, options, (cluster) =>
-    deleteWhileLoading(pick, cluster, "eviction" in capacity),
-  );
+  return inTimedCluster(pick, options, (cluster) => deleteWhileLoading(cluster, "eviction" in capacity));
 }
 
-async function deleteWhileLoading(
-  pick: RandomInt,
-  { caches, pass, within }: TimedCluster,
-  evicts: boolean,
-): Promise<string | null> {
+async function deleteWhileLoading(cluster: TimedCluster, evicts: boolean): Promise<string | null> {
+  const { pick, caches, pass, within } = cluster;
   const isNamed = pick(3) === 0;
   const partOf = (cache: Cache): KeyedOperations => (isNamed ? cache.namespace(API_NAMESPACE) : cache);
-  const any = (): KeyedOperations => partOf(caches[pick(caches.length)] as Cache);
+  const any = (): KeyedOperations => partOf(oneOf(pick, caches));
   const [loading, deleting] = [any(), any()];
   for (let place = 0; place < BALLAST; place++) {
     await caches[0].set(`ballast ${place}`, "b".repeat(BALLAST_LENGTH), TTL_MS);

@@ -2,7 +2,6 @@
 import { isGenerationKey } from "../../../../src/base/key-names.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -11,13 +10,8 @@ const DEADLINE_MS = 50;
 
 /** A value that a node stores without knowing the state of its tag must still be removed by `deleteTag`. */
 export function checkUnknownTags(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = {
-    policy: oneOf(pick, SAFE_POLICIES),
-    connect: gate.connect,
-    timing: { deadlineMs: DEADLINE_MS },
-  };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { policy: oneOf(pick, SAFE_POLICIES), timing: { deadlineMs: DEADLINE_MS } };
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const [cache, tags] = [oneOf(pick, caches), ["tag", "another tag"].slice(0, 1 + pick(2))];
     const isLoaded = pick(4) > 0;
     const endsEarly = pick(2) === 0;

@@ -58,7 +58,6 @@ class Loaders {
 const openWaits = ({ waits }: Runner): Wait[] => waits.filter(({ end }) => end === undefined);
 
 interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
   readonly part: KeyedOperations;
   readonly loaders: Loaders;
   readonly trail: string[];
@@ -69,7 +68,7 @@ export function checkWaitingLoaders(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, options, async (cluster) => {
     const { caches, pass } = cluster;
     const [part, loaders] = [(await drawPlace(pick, caches)).at(oneOf(pick, caches)), new Loaders()];
-    const scene = { ...cluster, pick, part, loaders, trail: [] };
+    const scene = { ...cluster, part, loaders, trail: [] };
     for (let step = 0; step < STEPS; step++) {
       const runner = [...loaders.running][pick(loaders.running.size + 1)];
       if (runner === undefined) begin(scene);

@@ -2,8 +2,7 @@
 import type { Cache, Loaded, LoadOptions, Namespace } from "../../../../src/index.ts";
 import { type End, endOf } from "../../workload/api/api-call.ts";
 import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
-import type { VirtualTime } from "../harness/virtual-time.ts";
-import type { RandomInt } from "../harness/random.ts";
+import type { TimedCluster } from "../harness/timed-cluster.ts";
 import type { DrawnLoad } from "./drawn-loads.ts";
 import type { Place } from "./places.ts";
 import { growthOf } from "./same.ts";
@@ -31,11 +30,7 @@ export interface WatchedLoad extends End<Loaded> {
 }
 
 /** Resolves when both the call and its load have finished. Requires a network without latency. */
-export async function watchLoad(
-  pick: RandomInt,
-  { clock, pass }: VirtualTime,
-  call: LoadCall,
-): Promise<WatchedLoad> {
+export async function watchLoad({ pick, clock, pass }: TimedCluster, call: LoadCall): Promise<WatchedLoad> {
   const { cache, place, key, drawn, pauseMs, meanwhile } = call;
   const { failure, value, options } = drawn;
   const thrown = failure === "throws" || failure === "rejects" ? new Error("the source is down") : null;

@@ -1,6 +1,5 @@
 /** The coordinator of a membership change fails halfway through. The other nodes must complete the change without it. */
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, KEY, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -11,15 +10,9 @@ const COMPLETE_MS = 15_000;
 
 export function checkCoordinatorFailure(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = ""] = shuffled(pick, FIVE);
-  const gate = new Gate();
   const members = [first, second, third];
-  const options = {
-    nodes: [...members, added],
-    members,
-    policy: oneOf(pick, SAFE_POLICIES),
-    connect: gate.connect,
-  };
-  return inTimedCluster(pick, options, async ({ caches, network, pass, within }) => {
+  const options = { nodes: [...members, added], members, policy: oneOf(pick, SAFE_POLICIES) };
+  return inTimedCluster(pick, options, async ({ caches, network, pass, within, gate }) => {
     const [coordinator, others] = [named(caches, first), caches.filter(({ self }) => self !== first)];
     await coordinator.set(KEY, "value");
     await pass(pick(1500));

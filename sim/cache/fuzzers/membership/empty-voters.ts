@@ -2,14 +2,13 @@
 import { type Cache, createPlacement } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { carries, Gate } from "../harness/held-frames.ts";
+import { carries } from "../harness/held-frames.ts";
 import { holds, incarnationOf, named, votes } from "../harness/node-states.ts";
-import { PATIENT } from "../harness/settings.ts";
+import { PATIENT, FIVE } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d", "e", "f"];
-const FIVE = NODES.slice(0, 5);
 /**
  * The accepted range for the documented wait of 500 ms. It is wide because nodes notice the end of the wait only at their next
  * retry.
@@ -24,15 +23,15 @@ export function checkBareMajorityWrite(pick: RandomInt): Promise<string | null> 
   const [added = "", ...others] = shuffled(pick, NODES);
   const replication = oneOf(pick, [3, 3, 5]);
   const members = others.slice(replication === 3 ? pick(2) : 0);
-  const [gate, key] = [new Gate(), `key ${pick(1000)}`];
+  const key = `key ${pick(1000)}`;
   const replicas = shuffled(pick, createPlacement({ nodes: members, replication }).ownersOf(key));
   const holders = replicas.slice(0, majorityOf(replication));
   const away = [...holders];
   const forgetful = away.splice(0, replication === 5 && pick(3) > 0 ? 2 : 1);
   const policy = oneOf(pick, SAFE_POLICIES);
-  const options = { nodes: [...members, added], members, replication, policy, connect: gate.connect };
+  const options = { nodes: [...members, added], members, replication, policy };
   return inTimedCluster(pick, options, async (cluster) => {
-    const { caches, network, pass, restart } = cluster;
+    const { caches, network, pass, restart, gate } = cluster;
     const [writer, reader] = [named(caches, forgetful[0]), named(caches, replicas.at(-1))];
     await writer.set(key, "old");
     gate.rule = (_from, to, message) =>
@@ -58,9 +57,8 @@ export function checkBareMajorityWrite(pick: RandomInt): Promise<string | null> 
 
 /** A call needs the vote of a node that is catching up. It must finish as soon as that node can vote. */
 export function checkAwaitedVote(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, SAFE_POLICIES), connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, network, pass, restart }) => {
+  const options = { policy: oneOf(pick, SAFE_POLICIES) };
+  return inTimedCluster(pick, options, async ({ caches, network, pass, restart, gate }) => {
     const [caller, empty, away] = shuffled(pick, caches) as [Cache, Cache, Cache];
     await caller.set("key", "old");
     gate.rule = (_from, to, { type }) => to === empty.self && type === "pull-reply";

@@ -17,7 +17,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { createParts, give, idsOf, type MemberParts, membersNamed } from "./member-parts.ts";
-import { OWN_INCARNATION, playCalls, type FakeCalls, replyOf } from "./fake-calls.ts";
+import { OWN_INCARNATION, playCalls, type FakeCalls, replyOf } from "../harness/fake-calls.ts";
 
 export const STEP_MS = 10;
 export const RETRIES = { retryMs: 20, retryMsMax: 60 };

@@ -6,7 +6,7 @@ import { createArrival } from "../../../../src/replication/membership/arrival.ts
 import { endOf, isEnd } from "../../../../src/replication/membership/incarnation-numbers.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { createParts, type MemberParts, membersNamed } from "./member-parts.ts";
-import { OWN_INCARNATION, playCalls, replyOf } from "./fake-calls.ts";
+import { OWN_INCARNATION, playCalls, replyOf } from "../harness/fake-calls.ts";
 
 export const STEP_MS = 10;
 export const WAITS = { retryMs: 20, silenceMs: 150, patienceMs: { blank: 400, partial: 700 } };

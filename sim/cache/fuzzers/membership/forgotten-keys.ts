@@ -3,7 +3,7 @@
  * deleted, and all other keys must keep their values.
  */
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
-import { hasRecord, votes } from "../harness/node-states.ts";
+import { hasRecord, votes, namesOf } from "../harness/node-states.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -37,10 +37,7 @@ export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
       await pass(1);
     }
     const lost = new Set(keys.filter(isOfBoth));
-    const back = await restart(
-      crashed.map(({ self }) => self),
-      "rejoin",
-    );
+    const back = await restart(namesOf(crashed), "rejoin");
     const firstMs = await until(waitMs + LATE_MS, () => back.some(votes));
     const lastMs = firstMs + (await until(LATE_MS, () => back.every(votes)));
     must(

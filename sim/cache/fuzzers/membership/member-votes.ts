@@ -14,7 +14,7 @@ import type { MembershipRequest } from "../../../../src/base/messages.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { createParts, drawHistory, idsOf, membersNamed, mustEqual, playTimes } from "./member-parts.ts";
-import { OWN_INCARNATION } from "./fake-calls.ts";
+import { OWN_INCARNATION } from "../harness/fake-calls.ts";
 
 const SELF = "a";
 const REPLICATION = 3;

@@ -3,7 +3,7 @@ import { endOf, must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
+import type { DelayOf } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const DELAYS_MS = [1, 1, 2, 15, 40];
@@ -12,12 +12,11 @@ const AFTERWARDS_MS = 100;
 export function checkMovingKeys(pick: RandomInt): Promise<string | null> {
   const [added = "", ...others] = shuffled(pick, FIVE);
   const members = others.slice(pick(2));
-  const links = createLinks(1);
   const delaysMs = new Map(FIVE.flatMap((from) => FIVE.map((to) => [from + to, oneOf(pick, DELAYS_MS)])));
-  links.delayOf = (from, to) => delaysMs.get(from + to) ?? 1;
+  const delayMs: DelayOf = (from, to) => delaysMs.get(from + to) ?? 1;
   const policy = oneOf(pick, [...POLICIES, "async-primary", "async-primary"]);
   const timing = { ...QUIET, retryMs: 200, retryMsMax: 400 };
-  const options = { policy, nodes: [added, ...members], members, timing, connect: links.connect };
+  const options = { policy, nodes: [added, ...members], members, timing, delayMs };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const change = { add: [added], drain: members.slice(0, pick(2)) };
     const changing = pass(20).then(() => endOf(named(caches, members.at(-1)).changeMembers(change)));

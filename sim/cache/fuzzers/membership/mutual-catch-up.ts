@@ -1,6 +1,5 @@
 /** Two nodes restart empty, and one of them can catch up only from the other. */
 import { must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
 import { FIVE, KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -10,15 +9,13 @@ const CAUGHT_UP_MS = 5000;
 
 /** A node must request a peer's records again if that peer was still empty at the first attempt. */
 export function checkLateCatchUpSource(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
   const options = {
     nodes: FIVE,
     policy: oneOf(pick, SAFE_POLICIES),
     replication: 5,
     syncMs: oneOf(pick, [1, undefined]),
-    connect: gate.connect,
   };
-  return inTimedCluster(pick, options, async ({ caches, pass, within, restart }) => {
+  return inTimedCluster(pick, options, async ({ caches, pass, within, restart, gate }) => {
     const [taker = "", giver = "", far = ""] = shuffled(pick, FIVE);
     await oneOf(pick, caches).set(KEY, 1, TTL_MS);
     await pass(10);

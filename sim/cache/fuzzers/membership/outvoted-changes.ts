@@ -1,29 +1,23 @@
 /** A membership change gets only its proposer's vote. The other nodes decide on another change while the proposer is partitioned. */
 import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { idsOf } from "./member-parts.ts";
 
 /** Enough time for a node to notice that its change has no coordinator, or that the others have a newer configuration. */
 const NOTICE_MS = 8000;
 
-const membersOf = (cache: Cache): string =>
-  cache
-    .members()
-    .members.map(({ id }) => id)
-    .toSorted()
-    .join(", ");
+const membersOf = (cache: Cache): string => idsOf(cache.members().members).toSorted().join(", ");
 
 export function checkOutvotedChange(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
-  const gate = new Gate();
   const members = [first, second, third];
   const syncMs = oneOf(pick, [undefined, 1]);
-  const options = { nodes: FIVE, members, syncMs, policy: oneOf(pick, POLICIES), connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, network, within, restart }) => {
+  const options = { nodes: FIVE, members, syncMs, policy: oneOf(pick, POLICIES) };
+  return inTimedCluster(pick, options, async ({ caches, network, within, restart, gate }) => {
     gate.rule = (from, to, message) =>
       from !== to && message.type === "vote" && message.configuration !== null;
     await endOf(named(caches, first).changeMembers({ add: [added] }, { deadlineMs: 100 }));

@@ -1,9 +1,9 @@
 /** The membership changes during an operation. The node must discard the old members' responses, and contact the new members. */
 import { createPlacement } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { carries, Gate } from "../harness/held-frames.ts";
+import { carries } from "../harness/held-frames.ts";
 import { holds, named } from "../harness/node-states.ts";
-import { PATIENT } from "../harness/settings.ts";
+import { PATIENT, without } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
@@ -15,11 +15,11 @@ const NODES = ["a", "b", "c", "d", "e", "f"];
  */
 export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
   const [reader = "", holder = "", second = "", third = "", ...add] = shuffled(pick, NODES);
-  const [gate, key] = [new Gate(), `key ${pick(1000)}`];
+  const key = `key ${pick(1000)}`;
   const members = [holder, second, third];
-  const options = { nodes: NODES, members, policy: oneOf(pick, ["abd", "paxos"]), connect: gate.connect };
+  const options = { nodes: NODES, members, policy: oneOf(pick, ["abd", "paxos"]) };
   return inTimedCluster(pick, options, async (cluster) => {
-    const { caches, network, pass } = cluster;
+    const { caches, network, pass, gate } = cluster;
     await named(caches, second).set(key, "old");
     gate.rule = (_from, _to, message) => carries(message, "new");
     await endOf(named(caches, holder).set(key, "new", 60_000, { deadlineMs: 10 }));
@@ -33,10 +33,7 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
     const reading = endOf(named(caches, reader).get(key, PATIENT));
     await pass(1);
     if (prompt !== null) gate.release(null);
-    network.cut(
-      [holder],
-      NODES.filter((node) => node !== reader),
-    );
+    network.cut([holder], without(NODES, reader));
     await named(caches, second).changeMembers({ add, remove: [holder] });
     // The responses to the reader are still held back. Wait until it retries, so that a rejection that names the new members is
     // queued behind those responses.
@@ -68,11 +65,10 @@ export function checkOvertakenRead(pick: RandomInt): Promise<string | null> {
  */
 export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", ...add] = shuffled(pick, NODES);
-  const gate = new Gate();
   const members = [first, second, third];
-  const options = { nodes: NODES, members, policy: oneOf(pick, POLICIES), connect: gate.connect };
+  const options = { nodes: NODES, members, policy: oneOf(pick, POLICIES) };
   return inTimedCluster(pick, options, async (cluster) => {
-    const { caches, network, pass } = cluster;
+    const { caches, network, pass, gate } = cluster;
     const [coordinator, other] = [named(caches, first), named(caches, second)];
     const isThrough = (): boolean => coordinator.members().epoch > 2;
     await coordinator.set("key", "value");
@@ -95,12 +91,12 @@ export function checkOvertakenChange(pick: RandomInt): Promise<string | null> {
 /** A cluster shrinks to one member, or grows from one. No node may use the single-node fast path during the change. */
 export function checkLoneMember(pick: RandomInt): Promise<string | null> {
   const [lone = "", ...others] = shuffled(pick, NODES.slice(0, 3));
-  const [gate, grows] = [new Gate(), pick(2) === 0];
+  const grows = pick(2) === 0;
   const keys = Array.from({ length: 5 }, (_, number) => `${number} ${pick(1000)}`);
   const policy = oneOf(pick, [...SAFE_POLICIES, "paxos"]);
   const members = grows ? [lone] : [lone, ...others];
-  const options = { members, policy, replication: 1, connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { members, policy, replication: 1 };
+  return inTimedCluster(pick, options, async ({ caches, pass, gate }) => {
     const cache = named(caches, lone);
     await Promise.all(keys.map((key) => cache.set(key, "old")));
     // Stall the membership change either before or after the keys move to their new replicas, by holding back one type of

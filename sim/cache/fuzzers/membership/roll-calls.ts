@@ -12,7 +12,7 @@ import {
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustEqual, playTimes, someOf } from "./member-parts.ts";
-import { playCalls, replyOf } from "./fake-calls.ts";
+import { playCalls, replyOf } from "../harness/fake-calls.ts";
 
 const ENDS = ["x", "y"].map((node) => ({ node, incarnation: 5 }));
 const STEPS = 14;

@@ -1,20 +1,13 @@
 /** A node stops while its membership change awaits responses. The call must end immediately with an indeterminate error. */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, hasEnded, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 export function checkStoppedChange(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = {
-    nodes: FIVE,
-    members: FIVE.slice(0, 3),
-    policy: oneOf(pick, POLICIES),
-    connect: gate.connect,
-  };
-  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+  const options = { nodes: FIVE, members: FIVE.slice(0, 3), policy: oneOf(pick, POLICIES) };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass, gate }) => {
     const [cache, lost] = [oneOf(pick, caches), oneOf(pick, ["vote", "take-over"])];
     gate.rule = (_from, _to, { type }) => type === lost;
     const change = endOf(cache.changeMembers({ add: FIVE.slice(3) }, PATIENT));

@@ -1,7 +1,6 @@
 /** A majority accepts a membership change, but only its proposer learns the result. Then another node proposes a different change. */
 import { ConflictingChangeError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -13,10 +12,9 @@ import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
  */
 export function checkMissedDecision(pick: RandomInt): Promise<string | null> {
   const [first = "", second = "", third = "", added = "", rival = ""] = shuffled(pick, FIVE);
-  const gate = new Gate();
   const members = [first, second, third];
-  const options = { nodes: FIVE, members, policy: oneOf(pick, SAFE_POLICIES), connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass, within }) => {
+  const options = { nodes: FIVE, members, policy: oneOf(pick, SAFE_POLICIES) };
+  return inTimedCluster(pick, options, async ({ caches, pass, within, gate }) => {
     const [decider, next] = [named(caches, first), named(caches, second)];
     await pass(pick(1500));
     const unasked = oneOf(pick, [second, third, null]);

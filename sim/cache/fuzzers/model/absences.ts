@@ -1,6 +1,6 @@
 /** Model-test events in which one node misses the other nodes' writes. */
-import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
+import { without } from "../harness/settings.ts";
 import { deleteAll, getAll, setAll } from "./all-keys.ts";
 import { disagreeing } from "./quiescence.ts";
 import { awaitCopies } from "./operations.ts";
@@ -31,7 +31,7 @@ async function changeAll(session: Session, draw: Draw): Promise<void> {
 
 /** A node reads all keys, is partitioned while they all change, and reads them again shortly after it returns. */
 export async function absence(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   await recover(session);
   // Choose non-members more often. They are not replicas of any key, and so hold only locally cached (near) copies.
   const members = world.replication < 3 ? [] : cluster.members();
@@ -39,22 +39,22 @@ export async function absence(session: Session, draw: Draw): Promise<string | nu
   if (nodes.length === 0) return null;
   const node = draw.pick("node", nodes);
   await setAll(session, drawNode(session, draw.at("first")), Infinity);
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear) await pass(STALE_MS + 1);
   await getAll(session, cluster.cacheOf(node));
   await cutOff(session, node);
   session.trail.push(`${node} is cut off`);
-  await clock.sleep(ms(draw.pick("before", [0, 2 * SILENCE_MS, 2 * SILENCE_MS])));
+  await pass(draw.pick("before", [0, 2 * SILENCE_MS, 2 * SILENCE_MS]));
   await changeAll(session, draw);
-  await clock.sleep(ms(draw.pick("after", [0, 0, 2 * SILENCE_MS, FORGOTTEN_MS])));
+  await pass(draw.pick("after", [0, 0, 2 * SILENCE_MS, FORGOTTEN_MS]));
   await recover(session);
-  await clock.sleep(ms(STALE_MS + 1));
+  await pass(STALE_MS + 1);
   await getAll(session, cluster.cacheOf(node));
   return `${node} is reachable again`;
 }
 
 /** A member stays responsive but cannot store anything, for longer than the tombstone grace period. */
 export async function fullDisk(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, trail } = session;
+  const { world, cluster, pass, trail } = session;
   if (world.replication < 3 || hasPrimary(session)) return null;
   await recover(session);
   const cache = drawNode(session, draw);
@@ -63,7 +63,7 @@ export async function fullDisk(session: Session, draw: Draw): Promise<string | n
   cluster.spoilDisk(cache.self, "disk-full");
   trail.push(`the disk of ${cache.self} is full`);
   await changeAll(session, draw);
-  await clock.sleep(ms(FORGOTTEN_MS));
+  await pass(FORGOTTEN_MS);
   await getAll(session, cache);
   cluster.spoilDisk(cache.self, null);
   await eventually(session, () => disagreeing(session));
@@ -72,16 +72,13 @@ export async function fullDisk(session: Session, draw: Draw): Promise<string | n
 
 /** A write reaches one replica only after the other replicas have overwritten it, because it was delayed or had to be resent. */
 export async function lateWrites(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   if (world.replication < 3 || hasPrimary(session)) return null;
   await recover(session);
   const [spare] = sparesOf(session);
   const isOutside = spare !== undefined && draw.uniform("outside") < 0.6;
   const writer = isOutside ? spare : draw.pick("writer", reachable(session));
-  const replica = draw.pick(
-    "owner",
-    reachable(session).filter((node) => node !== writer),
-  );
+  const replica = draw.pick("owner", without(reachable(session), writer));
   // With ample capacity, delay messages by less than an eighth of the grace period, which is the most that the nodes tolerate.
   const lateMs = world.capacity === "ample" ? TIMING.graceMs / 10 : TIMING.graceMs;
   const isLost = world.capacity === "ample" && draw.uniform("lost") < 0.7;
@@ -95,9 +92,9 @@ export async function lateWrites(session: Session, draw: Draw): Promise<string |
   await awaitCopies(session);
   if (!isLost) cluster.linkDelays = null;
   await changeAll(session, draw.at("next"));
-  await clock.sleep(ms(isLost ? FORGOTTEN_MS : lateMs));
+  await pass(isLost ? FORGOTTEN_MS : lateMs);
   cluster.linkDelays = null;
-  await clock.sleep(ms(2 * TIMING.repairMs));
+  await pass(2 * TIMING.repairMs);
   await getAll(session, cluster.cacheOf(replica));
   return `${replica} hears ${writer} again`;
 }

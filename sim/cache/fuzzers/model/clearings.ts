@@ -1,5 +1,4 @@
 /** Steps that clear the namespace, for the fuzzer that compares a cluster with a reference model. */
-import { ms } from "@phyxius/clock";
 import { createPlacement } from "../../../../src/index.ts";
 import { generationKeyOf } from "../../../../src/base/key-names.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -15,7 +14,7 @@ import { STALE_MS } from "./world.ts";
  * survive.
  */
 export async function clear(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, model } = session;
+  const { world, cluster, pass, model } = session;
   if (world.namespace === undefined) return null;
   const cache = drawNode(session, draw);
   // Spare nodes outside the cluster are candidates too. They are slower to learn of the clear, since only the replicas of the
@@ -27,7 +26,7 @@ export async function clear(session: Session, draw: Draw): Promise<string | null
   await cache.namespace(world.namespace).clear();
   model.delete(() => true);
   if (draw.uniform("writes") < 0.6) await setAll(session, other, draw.pick("ttl", TTLS_MS));
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear) await pass(STALE_MS + 1);
   if (!hasPrimary(session)) await getSome(session, draw, other);
   await getAll(session, cache);
   return `${cache.self} clears the namespace`;
@@ -42,7 +41,7 @@ const ANSWERS: ReadonlySet<string> = new Set(["policy-reply", "ping", "pong"]);
  * must afterwards see the same values as the other nodes.
  */
 export async function loseClearing(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, trail } = session;
+  const { world, cluster, pass, trail } = session;
   const { namespace, replication } = world;
   if (namespace === undefined || replication < 2 || !hasPrimary(session) || !mayRestart(session)) return null;
   const placement = createPlacement({ nodes: cluster.members(), replication });
@@ -62,7 +61,7 @@ export async function loseClearing(session: Session, draw: Draw): Promise<string
   cluster.linkDelays = null;
   await recoverFromCrash(session);
   await setAll(session, reader, Infinity);
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear) await pass(STALE_MS + 1);
   for (const node of cluster.members()) await getAll(session, cluster.cacheOf(node));
   return "all use the same keys again";
 }

@@ -2,18 +2,15 @@
 import { type Clock, ms } from "@phyxius/clock";
 import { type Cache, messageTypeOf } from "../../../../src/index.ts";
 import { isDiskFull } from "../../../../src/storage/wal/disk.ts";
-import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
 import type { Gauge } from "../../../engine/contract/accounts.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { createHoldings, type Holdings } from "../../monitors/holdings.ts";
-import { computerOf } from "../../adapter/simulated-computer.ts";
 import { type DiskProblem, FakeDisk } from "../harness/fake-disk.ts";
 import { aheadOf, type Shift, shifted } from "../harness/skew.ts";
 import { createTestCluster, randomOf, type Start, type TestCluster } from "../harness/test-cluster.ts";
+import { hooksWithFiles } from "../harness/lone-cache.ts";
 import { BACKING_MS, setupOf, sizesOf, type World } from "./world.ts";
 
 /** Returns the delay in milliseconds of each copy of a message. An empty list drops the message. */
@@ -37,12 +34,6 @@ const LATE_BACKING_MS: Readonly<Record<string, number>> = {
   invalidate: 2 * BACKING_MS,
 };
 
-export async function startCluster(world: World, options: ClusterOptions): Promise<Cluster> {
-  const cluster = new Cluster(world, options);
-  await cluster.startAll();
-  return cluster;
-}
-
 export class Cluster {
   readonly network: InMemoryNetwork;
   /** The offset of all nodes' clocks from the machine's clock. */
@@ -65,11 +56,7 @@ export class Cluster {
     const { clock, pick, open } = options;
     this.world = world;
     this.options = options;
-    this.hooks = {
-      ...NO_HOOKS,
-      sizes: sizesOf(world),
-      files: createSnapshotFiles(computerOf(new FileTree(() => 0))),
-    };
+    this.hooks = { ...hooksWithFiles(), sizes: sizesOf(world) };
     this.running = createTestCluster({
       ...setupOf(world),
       nodes,

@@ -12,7 +12,7 @@ import { mixString } from "../../../engine/kernel/mix.ts";
 import { createPick, must } from "../../workload/api/api-call.ts";
 import { getAll, listAll, setAll } from "./all-keys.ts";
 import { busy, leftOver, unhealthy, unread, unrepaired, unsettled } from "./quiescence.ts";
-import { startCluster } from "./cluster.ts";
+import { Cluster } from "./cluster.ts";
 import { disturb } from "./events.ts";
 import { createFollowers, type Followers } from "./following.ts";
 import { createModel, type Model } from "./model.ts";
@@ -72,13 +72,15 @@ export async function compareWithModel({
 }: ModelComparison): Promise<void> {
   const draw = createDraw(mixString(0, id));
   const world = drawWorld(policy, draw.at("world"));
-  const cluster = await startCluster(world, { clock, pick: createPick(id), open });
+  const cluster = new Cluster(world, { clock, pick: createPick(id), open });
+  await cluster.startAll();
   const model: Model = createModel((ttlMs) => earlyMs(session, ttlMs));
   const session: Session = {
     world,
     cluster,
     model,
     clock,
+    pass: (durationMs) => clock.sleep(ms(durationMs)),
     namespaces: new Map(),
     happened: new Set(),
     versions: new Map(),
@@ -115,7 +117,7 @@ function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
 }
 
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {
-  const { world, clock, happened } = session;
+  const { world, pass, happened } = session;
   const steps = world.valueLength === 0 ? STEPS : LONG_STEPS;
   // Make calls while the cluster is still starting, to check that they wait for it. Subscribe to the change feed only afterwards,
   // because startup makes it report, with a delay, that every key may have changed.
@@ -123,12 +125,12 @@ async function takeSteps(session: Session, draws: Draw, followers: Followers): P
     await useKeys(session, draws.at(0));
     await recover(session);
     await eventually(session, () => unsettled(session));
-    if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+    if (world.hasNear) await pass(STALE_MS + 1);
   }
   for (let step = 1; step <= steps; step++) {
     await followers.begin();
     const changed = await takeStep(session, draws.at(step));
-    await clock.sleep(ms(world.hasNear ? STALE_MS + 1 : NOTIFICATION_MS));
+    await pass(world.hasNear ? STALE_MS + 1 : NOTIFICATION_MS);
     if (changed.length === 0 || [...happened].some((name) => !HARMLESS.has(name))) continue;
     must(!followers.areLost(), "nothing was wrong, and a follower heard that everything may have changed");
     const unreported = followers.unreported(changed);
@@ -149,7 +151,7 @@ async function takeStep(session: Session, draw: Draw): Promise<readonly string[]
   else if (kind === "disturb") await disturb(session, draw.at("disturb"));
   else if (kind === "stale") await timeLeft(session, draw);
   else if (kind === "crowd") await crowd(session, draw);
-  else await session.clock.sleep(ms(draw.pick("wait", WAITS_MS)));
+  else await session.pass(draw.pick("wait", WAITS_MS));
   return [];
 }
 

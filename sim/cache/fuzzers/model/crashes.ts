@@ -1,7 +1,7 @@
 /** Steps in which nodes crash and restart, for the fuzzer that compares a cluster with a reference model. */
-import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
+import { without } from "../harness/settings.ts";
 import { getAll, setAll } from "./all-keys.ts";
 import { unready } from "./quiescence.ts";
 import { hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
@@ -14,7 +14,7 @@ const GIVEN_UP_MS = 2600;
 const NOTED_MS = 1200;
 
 export async function restart(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   const isKept = world.syncMs !== null && draw.uniform("kept") < 0.6;
   if (!mayRestart(session) || (!isKept && world.replication < 2)) return null;
   // Sometimes leave an existing network partition in place, so that a node that restarts without its data has to wait for the
@@ -24,7 +24,7 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
   const node = draw.pick("node", cluster.members().slice(isKept ? 0 : 1));
   await cluster.restart(node, isKept ? "kept" : "lost");
   const isWaiting = !isKept && session.cutOff !== null;
-  if (isWaiting) await clock.sleep(ms(draw.pick("for", [50, 700])));
+  if (isWaiting) await pass(draw.pick("for", [50, 700]));
   const isMissed = !isKept && world.replication < 3;
   if (isWaiting || isMissed || world.capacity === "tight" || hasPrimary(session))
     await recoverFromCrash(session);
@@ -33,17 +33,14 @@ export async function restart(session: Session, draw: Draw): Promise<string | nu
 
 /** A node loses its write-ahead log while another node, whose log is intact, is down. */
 export async function loseJournal(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   if (world.replication < 2 || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
   const node = draw.pick("node", cluster.members().slice(1));
-  const down = draw.pick(
-    "down",
-    cluster.members().filter((other) => other !== node),
-  );
+  const down = draw.pick("down", without(cluster.members(), node));
   cluster.network.leave(down);
   await cluster.restart(node, "lost");
-  await clock.sleep(ms(draw.pick("for", [50, GIVEN_UP_MS, GIVEN_UP_MS])));
+  await pass(draw.pick("for", [50, GIVEN_UP_MS, GIVEN_UP_MS]));
   await cluster.restart(down, "kept");
   await recover(session);
   await getAll(session, cluster.cacheOf(node));
@@ -63,7 +60,7 @@ export async function powerLoss(session: Session): Promise<string | null> {
 
 /** All nodes restart on disks too full to rewrite their logs. Entries that they append to the old logs must survive a crash. */
 export async function crampedRestart(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   if (!mayRestart(session)) return null;
   await recover(session);
   session.trail.push("all lose power, and have no room for a second journal");
@@ -71,14 +68,14 @@ export async function crampedRestart(session: Session, draw: Draw): Promise<stri
   await recoverFromCrash(session);
   await setAll(session, drawNode(session, draw), Infinity);
   await powerLoss(session);
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear) await pass(STALE_MS + 1);
   await getAll(session, drawNode(session, draw.at("reader")));
   return "all lose power, and have room again";
 }
 
 /** All nodes restart on full disks. They must still serve reads of values that were written some time before. */
 export async function fullRestart(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   if (hasPrimary(session) || !mayRestart(session) || world.capacity === "tight") return null;
   // Skip `multi-paxos`, because its leader election has to write to disk, and so cannot succeed on full disks.
   if (world.policy === "multi-paxos") return null;
@@ -88,7 +85,7 @@ export async function fullRestart(session: Session, draw: Draw): Promise<string 
   if (world.policy === "paxos" && hasGenerations) return null;
   await recover(session);
   await setAll(session, drawNode(session, draw), Infinity);
-  await clock.sleep(ms(NOTED_MS));
+  await pass(NOTED_MS);
   await powerLoss(session);
   session.trail.push("all lose power, and their disks are full");
   for (const node of world.nodes) cluster.spoilDisk(node, "disk-full");
@@ -102,7 +99,7 @@ export async function fullRestart(session: Session, draw: Draw): Promise<string 
  * If it crashes too, the others proceed without it.
  */
 export async function forget(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, model } = session;
+  const { world, cluster, pass, model } = session;
   const [first = "", ...others] = cluster.members();
   const isThree = others.length === 2 && world.replication === 3;
   if (!isThree || world.syncMs !== null || hasPrimary(session) || !mayRestart(session)) return null;
@@ -112,13 +109,13 @@ export async function forget(session: Session, draw: Draw): Promise<string | nul
   // now the only one that knows it.
   const isLast = world.nodes.length === 3 && draw.uniform("last") < 0.5;
   if (isLast) {
-    await clock.sleep(ms(draw.pick("after", [0, 30, 500])));
+    await pass(draw.pick("after", [0, 30, 500]));
     cluster.network.leave(first);
     await eventually(session, () => unready(session));
     await cluster.restart(first, "lost");
   }
   await recover(session);
-  await clock.sleep(ms(STALE_MS + 1));
+  await pass(STALE_MS + 1);
   model.delete(() => true);
   session.lastToken = 0;
   return `${others.join(" and ")} restart empty${isLast ? `, and later ${first}` : ""}`;

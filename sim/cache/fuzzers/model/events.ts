@@ -1,5 +1,4 @@
 /** The faults and other events that the model test injects between client calls. */
-import { ms } from "@phyxius/clock";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
 import { getAll, listAll } from "./all-keys.ts";
@@ -116,7 +115,7 @@ export async function disturb(session: Session, draw: Draw): Promise<void> {
   const name = await happen(session, draw);
   if (name === null || reader === null || reader === session.cutOff || !cluster.members().includes(reader))
     return;
-  if (world.hasNear && WRITING.has(name)) await session.clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear && WRITING.has(name)) await session.pass(STALE_MS + 1);
   await getAll(session, cluster.cacheOf(reader));
   if (draw.uniform("lists") < 0.5) await listAll(session, draw.at("list"));
 }

@@ -2,7 +2,6 @@
  * A step that fills the cluster, for the fuzzer that compares a cluster with a reference model. Full nodes must reject new keys,
  * and nothing else, until space is freed.
  */
-import { ms } from "@phyxius/clock";
 import { IndeterminateError, type KeyedOperations, StoreFullError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -93,7 +92,7 @@ async function grow(session: Session, part: KeyedOperations): Promise<string> {
 }
 
 export async function fill(session: Session, draw: Draw): Promise<string> {
-  const { world, clock, model } = session;
+  const { world, pass, model } = session;
   await recover(session);
   const cache = drawNode(session, draw);
   const part = partOf(session, cache);
@@ -113,7 +112,7 @@ export async function fill(session: Session, draw: Draw): Promise<string> {
     if (before !== undefined && leftMs >= SHORT_MS) await replace(session, cache, key);
   }
   await getAll(session, cache);
-  if (ends === "expire") await clock.sleep(ms(SHORT_MS));
+  if (ends === "expire") await pass(SHORT_MS);
   else for (const key of keys) await part.delete(key);
   await eventually(session, () => crowded(session));
   return "there is room again";

@@ -2,7 +2,6 @@
  * A model-test event in which two members lose their memory together. Keys for which they were the majority may be lost. No key
  * may revert to an older value, and all other keys must keep their values.
  */
-import { ms } from "@phyxius/clock";
 import { type Cache, createPlacement } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
@@ -58,7 +57,7 @@ async function requireLatest(
 }
 
 export async function twoForget(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, trail } = session;
+  const { world, cluster, pass, trail } = session;
   const isPossible = world.replication >= 3 && world.syncMs === null && world.capacity !== "tight";
   if (!isPossible || hasPrimary(session) || !mayRestart(session)) return null;
   await recover(session);
@@ -77,16 +76,16 @@ export async function twoForget(session: Session, draw: Draw): Promise<string | 
       requireLatest(session, drawNode(session, own.at(key)), key, atRisk.includes(key), limit),
     );
   const add = sparesOf(session).slice(0, draw.int("add", 0, 1));
-  await clock.sleep(ms(draw.pick("after", [0, 30, 300])));
+  await pass(draw.pick("after", [0, 30, 300]));
   await Promise.all(lookAtAll(draw.at("early"), LOOK).map((look) => look.catch(failKnown)));
   if (add.length > 0) {
     trail.push(`an operator adds ${add[0]}`);
     await cluster.cacheOf(first).changeMembers({ add }, { deadlineMs: CHANGE_MS });
-  } else if (staying.length > 1) await clock.sleep(ms(DELETED_MS));
+  } else if (staying.length > 1) await pass(DELETED_MS);
   await recover(session);
   await Promise.all(lookAtAll(draw.at("late"), {}));
   session.lastToken = 0;
   await setAll(session, drawNode(session, draw.at("last")), Infinity);
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear) await pass(STALE_MS + 1);
   return "all can vote again";
 }

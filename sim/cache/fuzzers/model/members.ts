@@ -1,8 +1,8 @@
 /** Model-test events that change the membership. */
-import { ms } from "@phyxius/clock";
 import { ConflictingChangeError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
+import { without } from "../harness/settings.ts";
 import { unsettled } from "./quiescence.ts";
 import { useKeys } from "./operations.ts";
 import { cutOff, hasPrimary, mayRestart, recover, recoverFromCrash } from "./recovery.ts";
@@ -22,9 +22,9 @@ async function changeMembers(
   change: Change,
   fault?: () => Promise<void>,
 ): Promise<void> {
-  const { world, cluster, clock } = session;
+  const { world, cluster, pass } = session;
   async function meanwhile(): Promise<void> {
-    await clock.sleep(ms(draw.int("after", 0, 1 + 12 * world.latencyMs)));
+    await pass(draw.int("after", 0, 1 + 12 * world.latencyMs));
     await fault?.();
     if (!hasPrimary(session) && world.capacity !== "tight") await useKeys(session, draw.at("meanwhile"));
   }
@@ -46,10 +46,7 @@ export async function move(session: Session, draw: Draw): Promise<string | null>
     const kind = draw.pick("fault", ["none", "none", "cut", "restart"] as const);
     if (kind === "none" || world.replication < 3) return;
     // Never inject the fault on the node that is being drained, because the membership change would wait for it.
-    const node = draw.pick(
-      "victim",
-      members.slice(1).filter((member) => !drain.includes(member)),
-    );
+    const node = draw.pick("victim", without(members.slice(1), ...drain));
     const restarts = kind === "restart" && mayRestart(session) && !hasPrimary(session);
     trail.push(`${node} ${restarts ? "restarts" : "is cut off"}`);
     await (restarts ? cluster.restart(node, "kept") : cutOff(session, node));
@@ -111,7 +108,7 @@ export async function lose(session: Session, draw: Draw): Promise<string | null>
  * node alone.
  */
 export async function newcomerForgets(session: Session, draw: Draw): Promise<string | null> {
-  const { world, cluster, clock, trail } = session;
+  const { world, cluster, pass, trail } = session;
   const [newcomer] = sparesOf(session);
   const isPossible = world.replication >= 3 && world.capacity !== "tight" && mayRestart(session);
   if (newcomer === undefined || !isPossible || hasPrimary(session)) return null;
@@ -124,7 +121,7 @@ export async function newcomerForgets(session: Session, draw: Draw): Promise<str
   cluster.linkDelays = (from, to) => (pair.has(from) === pair.has(to) ? [0] : []);
   cluster.network.heal();
   await cluster.restart(newcomer, "lost");
-  await clock.sleep(ms(TIMING.repairMs));
+  await pass(TIMING.repairMs);
   const { isDone } = cluster.cacheOf(newcomer).getStateSnapshot().catchUp;
   must(!isDone, `${newcomer} had lost its memory, and takes itself for caught up with ${outdated} alone`);
   cluster.linkDelays = null;

@@ -1,6 +1,5 @@
 /** Model-test steps in which several clients work on one key that no other step uses. */
 import { hasConsensus } from "./consensus.ts";
-import { ms } from "@phyxius/clock";
 import type { KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown, must } from "../../workload/api/api-call.ts";
@@ -32,10 +31,10 @@ export async function passLock(session: Session, draw: Draw): Promise<void> {
 
 /** Runs overlapping reads, which may share requests. Reads without a short deadline must succeed even if others time out. */
 async function readTogether(session: Session, draw: Draw, part: KeyedOperations, key: string): Promise<void> {
-  const { clock, world } = session;
+  const { pass, world } = session;
   if (world.latencyMs === 0) return;
   const reads = Array.from({ length: READERS }, async (_, place) => {
-    await clock.sleep(ms(draw.at(place).int("after", 0, 4 * world.latencyMs)));
+    await pass(draw.at(place).int("after", 0, 4 * world.latencyMs));
     const deadlineMs = draw.at(place).int("deadline", -3, 4 * world.latencyMs);
     if (deadlineMs > 0) await part.read(key, { deadlineMs }).catch(failKnown);
     else must((await part.read(key)).value !== undefined, `one of several reads did not find "${key}"`);

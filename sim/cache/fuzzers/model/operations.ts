@@ -1,6 +1,5 @@
 /** Single-key operations in the model test. Each checks its response, and updates the model. */
 import { hasConsensus } from "./consensus.ts";
-import { ms } from "@phyxius/clock";
 import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -118,8 +117,8 @@ const NAMES = ["get", "set", "set", "loadAnew", ...Object.keys(OPERATIONS)];
  * Waits until the replicas have confirmed the values that nodes cached locally (near copies). The confirmation comes after the
  * read that cached them.
  */
-export async function awaitCopies({ clock, world }: Session): Promise<void> {
-  await clock.sleep(ms(1 + 4 * world.latencyMs));
+export async function awaitCopies({ pass, world }: Session): Promise<void> {
+  await pass(1 + 4 * world.latencyMs);
 }
 
 export function newValue(session: Session, key: string): string {
@@ -163,7 +162,7 @@ export async function useKey(
       const isNewer = (await readVersion(watching)) !== null || name === "delete";
       if (isNewer) await get(watching);
       if (isNewer && session.world.backsLate) {
-        await session.clock.sleep(ms(BACKING_MS));
+        await session.pass(BACKING_MS);
         await Promise.all([get(call), get(watching)]);
       }
     }

@@ -4,7 +4,6 @@
  * indeterminate.
  */
 import { hasConsensus } from "./consensus.ts";
-import { ms } from "@phyxius/clock";
 import { type CacheError, IndeterminateError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { createPick, endOf, failKnown, must } from "../../workload/api/api-call.ts";
@@ -82,23 +81,23 @@ async function crash(session: Session, draw: Draw): Promise<string | null> {
 const OUTAGES: readonly Outage[] = [badLinks, badLinks, fading, fading, badDisks, badDisks, crash];
 
 async function goWrong(session: Session, draw: Draw): Promise<void> {
-  const { world, cluster, clock, trail } = session;
-  await clock.sleep(ms(draw.int("after", 0, SPREAD_MS)));
+  const { world, cluster, pass, trail } = session;
+  await pass(draw.int("after", 0, SPREAD_MS));
   const [first, second] = draw.shuffle("outages", OUTAGES) as [Outage, Outage];
   trail.push((await first(session, draw.at(1))) ?? (await badLinks(session, draw.at(1))));
-  await clock.sleep(ms(draw.pick("lasts", LASTS_MS)));
+  await pass(draw.pick("lasts", LASTS_MS));
   const next = draw.uniform("second") < 0.4 ? await second(session, draw.at(2)) : null;
   if (next !== null) {
     trail.push(next);
-    await clock.sleep(ms(SPREAD_MS));
+    await pass(SPREAD_MS);
   }
   cluster.linkDelays = null;
   for (const node of world.nodes) cluster.spoilDisk(node, null);
 }
 
 /** Waits for a call's random start time, and draws its deadline. */
-async function troubleOf({ clock }: Session, draw: Draw, doubted: Set<string>): Promise<OutageSettings> {
-  await clock.sleep(ms(draw.int("after", 0, SPREAD_MS)));
+async function troubleOf({ pass }: Session, draw: Draw, doubted: Set<string>): Promise<OutageSettings> {
+  await pass(draw.int("after", 0, SPREAD_MS));
   return { limit: { deadlineMs: draw.pick("deadline", DEADLINES_MS) }, doubt: (key) => doubted.add(key) };
 }
 
@@ -155,7 +154,7 @@ async function countTogether(session: Session, draw: Draw): Promise<() => Promis
 }
 
 export async function outage(session: Session, draw: Draw): Promise<string> {
-  const { world, clock } = session;
+  const { world, pass } = session;
   await recover(session);
   const doubted = new Set<string>();
   const [checkSum] = await Promise.all([
@@ -163,12 +162,12 @@ export async function outage(session: Session, draw: Draw): Promise<string> {
     goWrong(session, draw.at("wrong")),
     useAll(session, draw.at("use"), doubted),
   ]);
-  await clock.sleep(ms(DELAY_MS_MAX));
+  await pass(DELAY_MS_MAX);
   await recover(session);
   await eventually(session, () => busy(session) ?? disagreeing(session));
   await checkSum?.();
   for (const key of doubted) await replace(session, drawNode(session, draw.at(key)), key);
-  if (world.hasNear) await clock.sleep(ms(STALE_MS + 1));
+  if (world.hasNear) await pass(STALE_MS + 1);
   await getAll(session, drawNode(session, draw));
   return "the outage is over";
 }

@@ -1,5 +1,4 @@
 /** A model-test step in which callers load one key from a slow source while others write and delete it, at random times and nodes. */
-import { ms } from "@phyxius/clock";
 import { AbortedError, type Cache, type LoadOptions, UnavailableError } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
@@ -107,7 +106,7 @@ export function judgeRace({
 }
 
 export async function race(session: Session, draw: Draw): Promise<void> {
-  const { world, clock, trail } = session;
+  const { world, pass, trail } = session;
   const key = newName(session, "race");
   const ttlMs = draw.pick("ttl", [40, 600, 600]);
   const isHealthy = session.cutOff === null && unhealthy(session) === null;
@@ -139,7 +138,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
     async function loader(): Promise<string> {
       const [value, fromMs] = [newName(session, "loaded"), nowMs(session)];
       seen.loads.push({ node, value, fromMs, untilMs: fromMs + loadMs, isUntagged: own.tags?.length === 0 });
-      await clock.sleep(ms(loadMs));
+      await pass(loadMs);
       return value;
     }
     const call = () => load(way, partOf(session, cache), key, loader, { ...options, ...own });
@@ -157,7 +156,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
     const own = kind === "hurry" ? { deadlineMs: HURRY_MS } : { signal: aborting.signal };
     const [{ error }] = await Promise.all([
       endOf(ask(cache, way, own)),
-      clock.sleep(ms(HURRY_MS)).then(() => aborting.abort()),
+      pass(HURRY_MS).then(() => aborting.abort()),
     ]);
     if (error !== null && !(error instanceof (kind === "hurry" ? UnavailableError : AbortedError)))
       throw error;
@@ -177,7 +176,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
     const own = draw.at(place);
     const cache = drawNode(session, own.uniform("same") < 0.6 ? draw : own);
     const afterMs = place === 0 ? 0 : own.int("after", 0, SPREAD_MS);
-    await clock.sleep(ms(afterMs));
+    await pass(afterMs);
     trail.push(`${kind} "${key}" at ${cache.self} after ${afterMs} ms`);
     if (kind === "load")
       await ask(cache, own.int("way", 0, 5), own.uniform("untagged") < 0.3 ? { tags: [] } : {});
@@ -185,7 +184,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
     else await write(cache, kind);
   });
   await Promise.all(actors);
-  await clock.sleep(ms(1));
+  await pass(1);
   const last = drawNode(session, draw.at("last"));
   const [value, span] = await timed(session, () => partOf(session, last).get<string>(key));
   seen.answers.push({ node: last.self, value, ...span });

@@ -1,5 +1,5 @@
 /** Starts and ends faults in the model test, and waits until the cluster can serve every call again. */
-import { ms } from "@phyxius/clock";
+import { without } from "../harness/settings.ts";
 import { crowded, disagreeing, unhealthy, unready, unsuspected } from "./quiescence.ts";
 import { eventually, type Session } from "./session.ts";
 import { TIMING } from "./world.ts";
@@ -25,17 +25,14 @@ export async function recover(session: Session): Promise<void> {
 
 /** Like `recover`, but first waits for all nodes to learn of a restart. A write sent to a primary's old incarnation would fail. */
 export async function recoverFromCrash(session: Session): Promise<void> {
-  if (hasPrimary(session)) await session.clock.sleep(ms(TIMING.healthMs + 1));
+  if (hasPrimary(session)) await session.pass(TIMING.healthMs + 1);
   await recover(session);
 }
 
 /** Partitions the node, and resolves once all keys are available without it. */
 export async function cutOff(session: Session, node: string): Promise<void> {
   const { world, cluster } = session;
-  cluster.network.cut(
-    [node],
-    world.nodes.filter((other) => other !== node),
-  );
+  cluster.network.cut([node], without(world.nodes, node));
   session.cutOff = node;
   const isLeading = hasPrimary(session) && cluster.members().includes(node);
   if (isLeading) await eventually(session, () => unsuspected(session));

@@ -1,5 +1,5 @@
 /** The state that all steps of a model test share. */
-import { type Clock, ms } from "@phyxius/clock";
+import type { Clock } from "@phyxius/clock";
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -14,6 +14,7 @@ export interface Session {
   readonly model: Model;
   /** The machine's clock, without the shifts applied to the nodes' clocks. */
   readonly clock: Clock;
+  readonly pass: (durationMs: number) => Promise<void>;
   /** Each node's `Namespace` object. It is reused, as in a real application, because it remembers the namespace's last clear. */
   readonly namespaces: Map<Cache, KeyedOperations>;
   readonly happened: Set<EventName>;
@@ -84,12 +85,12 @@ export function partOf({ world: { namespace }, namespaces }: Session, cache: Cac
 }
 
 /** Polls until `problemNow` returns null. Throws its last description after `PATIENCE_MS`. */
-export async function eventually({ clock }: Session, problemNow: () => string | null): Promise<void> {
+export async function eventually({ pass }: Session, problemNow: () => string | null): Promise<void> {
   for (let waitedMs = 0; ; waitedMs += LOOK_MS) {
     const problem = problemNow();
     if (problem === null) return;
     must(waitedMs < PATIENCE_MS, `after ${waitedMs} ms without a fault, ${problem}`);
-    await clock.sleep(ms(LOOK_MS));
+    await pass(LOOK_MS);
   }
 }
 

@@ -4,13 +4,12 @@ import type { Policy } from "../../../../src/policies/policy.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { delayIncoming } from "../harness/skew.ts";
-import { Gate } from "../harness/held-frames.ts";
-import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { keysOf, TTL_MS, FIVE, without } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedOptions } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { namesOf } from "../harness/node-states.ts";
 
-const NODES = ["a", "b", "c", "d", "e"];
 const USES = 50;
 
 const hasCopy = (cache: Cache, key: string): boolean => cache.peek(key)?.staleMsMax !== undefined;
@@ -18,7 +17,7 @@ const hasCopy = (cache: Cache, key: string): boolean => cache.peek(key)?.staleMs
 /** A node must evict the least recently used copy, and only when it is over its limit. */
 export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
   const recordsMax = oneOf(pick, [1, 2, 2, 3, 3, 4]);
-  const keys = Array.from({ length: recordsMax + 1 + pick(2) }, (_, number) => `key ${number}`);
+  const keys = keysOf(recordsMax + 1 + pick(2));
   const options = {
     policy: oneOf(pick, POLICIES),
     replication: 2 + pick(2),
@@ -46,15 +45,13 @@ export function checkDroppedCopies(pick: RandomInt): Promise<string | null> {
 
 /** A node misses an invalidation. It must detect the sequence gap at the next one, however many copies it has. */
 export function checkMissedInvalidation(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
   const options = {
     policy: oneOf(pick, POLICIES),
-    nodes: NODES.slice(0, 4),
-    members: NODES.slice(1, 4),
+    nodes: FIVE.slice(0, 4),
+    members: FIVE.slice(1, 4),
     nearCopies: { staleMsMax: 3000 },
-    connect: gate.connect,
   };
-  return inTimedCluster(pick, options, async ({ caches: [reader, writer], pass }) => {
+  return inTimedCluster(pick, options, async ({ caches: [reader, writer], pass, gate }) => {
     const keys = keysOf(oneOf(pick, [2, 20, 70]));
     const [missed = "", reported = ""] = shuffled(pick, keys);
     await Promise.all(keys.map((key) => writer.set(key, "old", TTL_MS)));
@@ -81,7 +78,7 @@ function drawBacking(
   staleMsMax: number,
   lateMs: number,
 ): [TimedOptions, number] {
-  const nodes = NODES.slice(0, 3 + pick(3));
+  const nodes = FIVE.slice(0, 3 + pick(3));
   const replication = nodes.length - pick(2);
   const usual = policy.name === "async-primary" ? 1 : Math.floor(replication / 2) + 1;
   const write = policy.name === "quorum" ? oneOf(pick, [1, replication, 1 + pick(replication)]) : usual;
@@ -91,8 +88,7 @@ function drawBacking(
     replication,
     policyOptions: policy.name === "quorum" ? { write, read: 1 + pick(replication) } : undefined,
     nearCopies: { staleMsMax },
-    connect: (transport, clock) =>
-      transport.self === "a" ? delayIncoming(transport, clock, lateMs) : transport,
+    connect: delayIncoming("a", lateMs),
   };
   return [options, replication - write + 1];
 }
@@ -120,10 +116,7 @@ export function checkSplitReplicas(pick: RandomInt): Promise<string | null> {
     // Choose the replicas to cut off, starting with the first one, since it may be the only one that can write.
     const away = others.slice(0, replicas.length - needed + pick(2));
     const heard = replicas.length - away.length;
-    network.cut(
-      away,
-      caches.map(({ self }) => self).filter((node) => !away.includes(node)),
-    );
+    network.cut(away, without(namesOf(caches), ...away));
     const story = `a node heard ${heard} of ${replicas.length} owners`;
     const writer = caches.find(({ self }) => self === away[0]);
     if (heard >= needed || writer === undefined) {

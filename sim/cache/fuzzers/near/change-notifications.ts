@@ -17,7 +17,6 @@ const LATE_MS = 5;
 const LEFT_MS = 1100;
 
 interface Story {
-  readonly pick: RandomInt;
   readonly cluster: TimedCluster;
   readonly replication: number;
   /** Whether notifications name the operation. Under `async-primary`, a replica does not know other nodes' operations. */
@@ -34,13 +33,11 @@ export function checkChangeNotifications(pick: RandomInt): Promise<string | null
     replication,
     members,
     timing: { healthMs: QUIET.healthMs },
-    connect: (transport, clock) =>
-      transport.self === "b" ? delayIncoming(transport, clock, LATE_MS, "a") : transport,
+    connect: delayIncoming("b", LATE_MS, "a"),
   };
   return inTimedCluster(pick, options, async (cluster) => {
     const [follower] = cluster.caches;
     const story: Story = {
-      pick,
       cluster,
       replication,
       namesOperations: policy !== "async-primary",
@@ -74,7 +71,8 @@ export function checkChangeNotifications(pick: RandomInt): Promise<string | null
 }
 
 async function changeKeys(story: Story, when: string): Promise<void> {
-  const { pick, cluster, replication, namesOperations, heard } = story;
+  const { cluster, replication, namesOperations, heard } = story;
+  const { pick } = cluster;
   const due: KeyChange[] = [];
   for (const key of KEYS) {
     const writer = oneOf(pick, cluster.caches.slice(1, 2 + Number(when !== "at first")));

@@ -1,6 +1,6 @@
 /** A value is replaced by one with a nearly identical version, from a concurrent write or from a load after its expiry. */
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { carries, Gate } from "../harness/held-frames.ts";
+import { carries } from "../harness/held-frames.ts";
 import { holds } from "../harness/node-states.ts";
 import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
@@ -14,9 +14,8 @@ const NOTIFICATION_MS = 500;
  * first.
  */
 export function checkChangeFeedConflicts(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, [...POLICIES, "abd"]), connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass, within }) => {
+  const options = { policy: oneOf(pick, [...POLICIES, "abd"]) };
+  return inTimedCluster(pick, options, async ({ caches, pass, within, gate }) => {
     const [first = caches[0], second = caches[1]] = shuffled(pick, caches);
     let isNotified = false;
     await oneOf(pick, caches).followChanges(

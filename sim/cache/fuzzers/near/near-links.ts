@@ -1,6 +1,7 @@
 /** Carries near copy requests and replies. The fuzzer decides when, and how often, each message arrives. */
 import type { PendingCall, Rpc } from "../../../../src/wire/transport/rpc.ts";
 import { isReply, type Message, type RequestMessage } from "../../../../src/base/messages.ts";
+import { playCalls } from "../harness/fake-calls.ts";
 
 export interface Letter {
   readonly from: string;
@@ -10,19 +11,13 @@ export interface Letter {
 
 export class NearLink {
   readonly rpc: Rpc;
-  readonly calls = new Map<number, PendingCall>();
+  readonly calls: Map<number, PendingCall>;
   private readonly incarnations = new Map<string, number>();
 
   constructor(from: string, incarnation: number, post: (letter: Letter) => void) {
-    let request = 0;
-    this.rpc = {
-      incarnation,
-      nextRequest: () => ++request,
-      encode: (message: Message) => message,
-      send: (to: string, message: Message) => post({ from, to, message }),
-      expect: (number: number, call: PendingCall) => void this.calls.set(number, call),
-      forget: (number: number) => void this.calls.delete(number),
-    } as unknown as Rpc;
+    const { rpc, pending } = playCalls({ incarnation, onSent: (to, message) => post({ from, to, message }) });
+    this.rpc = rpc;
+    this.calls = pending;
   }
 
   /** Dispatches a reply, or returns a request for the node to handle. Drops messages from or to an earlier incarnation. */

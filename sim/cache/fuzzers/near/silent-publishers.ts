@@ -4,7 +4,6 @@
  * timed out. After unsubscribing, the node must stop polling.
  */
 import { must, SPARE_MS } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -23,8 +22,7 @@ interface Story extends TimedCluster {
 }
 
 export function checkSilentPublishers(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: oneOf(pick, POLICIES), timing: QUIET, connect: gate.connect };
+  const options = { policy: oneOf(pick, POLICIES), timing: QUIET };
   return inTimedCluster(pick, options, async (cluster) => {
     const story: Story = { ...cluster, isSilentAtFirst: pick(2) === 0, notifiedMs: [] };
     const end = await begin(story);
@@ -37,7 +35,7 @@ export function checkSilentPublishers(pick: RandomInt): Promise<string | null> {
     await goDownTwice(story);
     end();
     await cluster.pass(ROUND_MS);
-    must(!(await isAsking(story, gate)), "a follower had ended, and its node went on asking");
+    must(!(await isAsking(story)), "a follower had ended, and its node went on asking");
   });
 }
 
@@ -82,7 +80,7 @@ async function goDownTwice({ network, pass, restart, notifiedMs }: Story): Promi
   must(notifiedMs.length > 0, "a node went down a second time, and a follower was not told");
 }
 
-async function isAsking({ pass }: Story, gate: Gate): Promise<boolean> {
+async function isAsking({ pass, gate }: Story): Promise<boolean> {
   let hasAsked = false;
   gate.rule = (_from, _to, message) => {
     hasAsked ||= JSON.stringify(message).includes(TOPIC);

@@ -2,7 +2,6 @@
  * An acceptor must keep its promises under any interleaving of ballots, repairs, disk writes and membership changes. It must not
  * reject a request without a reason.
  */
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { formatVersion, type Version } from "../../../../src/base/version.ts";
 import type { PaxosRequestKind } from "../../../../src/policies/paxos/messages.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
@@ -120,9 +119,9 @@ const RARE = [move, drop, drop, proposeAlone];
 
 export function checkReplicaRules(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("paxos");
-  const hooks = { ...NO_HOOKS, sizes: { promisedKeys: oneOf(pick, [2, 3, 100]) } };
+  const sizes = { promisedKeys: oneOf(pick, [2, 3, 100]) };
   const limits = oneOf(pick, [{}, { recordsMax: 2 }, { bytesMax: 15 }]);
-  return inTimedCluster(pick, { policy, nodes: ["a"], hooks, limits, timing: QUIET }, async () => {
+  return inTimedCluster(pick, { policy, nodes: ["a"], sizes, limits, timing: QUIET }, async () => {
     const kit = kits[0] as PolicyKit;
     const all = new Map(KEYS.map((key) => [key, new AcceptorModel(key, kit.store)]));
     const replica = new LoneReplica(kit, (exchange) => all.get(exchange.key)?.hear(exchange));

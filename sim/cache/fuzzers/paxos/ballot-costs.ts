@@ -5,7 +5,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { shifted } from "../harness/skew.ts";
 import { FIVE, KEY, TTL_MS, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 6;
@@ -58,7 +58,6 @@ async function takeTurns(pick: RandomInt, cluster: TimedCluster, users: readonly
 
 /** Clocks are skewed and step backwards, and one replica may be unreachable for long enough to be suspected. */
 export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(TRIP_MS / 2);
   const away = oneOf(pick, [undefined, oneOf(pick, replicasAmong(FIVE))]);
   const clockOf = (_node: string, clock: Clock): Clock =>
     shifted(clock, { wallMs: pick(SKEW_MS), monoMs: 0 });
@@ -69,15 +68,12 @@ export function checkBallotCosts(pick: RandomInt): Promise<string | null> {
     clockSkewMs: SKEW_MS,
     clockOf,
     timing,
-    connect: links.connect,
+    delayMs: TRIP_MS / 2,
   };
   return inTimedCluster(pick, options, async (cluster) => {
-    links.delayOf = (from, to) => (from === away || to === away ? Infinity : TRIP_MS / 2);
+    cluster.links.delayOf = (from, to) => (from === away || to === away ? Infinity : TRIP_MS / 2);
     await cluster.pass(away === undefined ? TRIP_MS : 4 * HEALTH_MS);
-    await takeTurns(
-      pick,
-      cluster,
-      cluster.caches.filter(({ self }) => self !== away),
-    );
+    const users = cluster.caches.filter(({ self }) => self !== away);
+    await takeTurns(pick, cluster, users);
   });
 }

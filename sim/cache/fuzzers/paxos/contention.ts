@@ -6,7 +6,6 @@ import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/
 import { must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { Crowd, type KindName } from "./concurrent-calls.ts";
 
@@ -24,14 +23,9 @@ const MIXES: readonly (readonly KindName[])[] = [
   ["increment", "increment", "take", "touch", "delete", "set", "get"],
 ];
 
-interface Scene extends TimedCluster {
-  readonly pick: RandomInt;
-  readonly links: Links;
-}
-
 /** Runs concurrent calls. Only timeouts and oversized values may fail, but writes batched with those may end indeterminately. */
 async function gather(
-  { pick, caches, clock, pass }: Scene,
+  { pick, caches, clock, pass }: TimedCluster,
   crowd: Crowd,
   usual: Cache,
   mayBeLarge: boolean,
@@ -59,7 +53,7 @@ async function gather(
 }
 
 /** For a while, drops the node's outgoing messages, its incoming messages, random messages, or none. */
-async function loseMessages({ pick, links, pass }: Scene, { self }: Cache): Promise<void> {
+async function loseMessages({ pick, links, pass }: TimedCluster, { self }: Cache): Promise<void> {
   const usual = links.delayOf;
   const isLost = oneOf<(from: string, to: string) => boolean>(pick, [
     (from) => from === self,
@@ -73,32 +67,25 @@ async function loseMessages({ pick, links, pass }: Scene, { self }: Cache): Prom
   links.delayOf = usual;
 }
 
-async function finish({ pick, caches, pass }: Scene, crowd: Crowd): Promise<void> {
+async function finish({ pick, caches, pass }: TimedCluster, crowd: Crowd): Promise<void> {
   await pass(2 * TIMING.retryMsMax);
   await crowd.call(oneOf(pick, caches), "get", 0, PATIENT);
   crowd.requireOrder();
 }
 
-function linksOf(pick: RandomInt): Links {
-  const links = createLinks(1);
-  links.delayOf = () => 1 + pick(3);
-  return links;
-}
-
 /** Checks concurrent Paxos operations on one key while messages are lost. The nodes may also be full or have write-ahead logs. */
 export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
-  const [links, isFull] = [linksOf(pick), pick(3) === 0];
+  const isFull = pick(3) === 0;
   const limits = isFull ? { bytesMax: KEY_BYTES + 3 } : {};
   const syncMs = oneOf(pick, [undefined, undefined, 2]);
-  const options = { policy: "paxos", limits, syncMs, timing: TIMING, connect: links.connect };
+  const options = { policy: "paxos", limits, syncMs, timing: TIMING, delayMs: () => 1 + pick(3) };
   return inTimedCluster(pick, options, async (cluster) => {
-    const scene = { ...cluster, pick, links };
     for (let round = 0; round < ROUNDS; round++) {
       const [key, cache] = [`key ${round}`, oneOf(pick, cluster.caches)];
       const crowd = new Crowd(key);
       await crowd.call(cache, "set", 100, PATIENT);
-      await Promise.all([gather(scene, crowd, cache, isFull), loseMessages(scene, cache)]);
-      await finish(scene, crowd);
+      await Promise.all([gather(cluster, crowd, cache, isFull), loseMessages(cluster, cache)]);
+      await finish(cluster, crowd);
       if (isFull) await cache.delete(key, PATIENT);
     }
   });
@@ -109,20 +96,18 @@ export function checkContendedKeys(pick: RandomInt): Promise<string | null> {
  * node.
  */
 export function checkContendedHandover(pick: RandomInt): Promise<string | null> {
-  const links = linksOf(pick);
-  const options = { policy: "paxos", members: ["a"], timing: TIMING, connect: links.connect };
+  const options = { policy: "paxos", members: ["a"], timing: TIMING, delayMs: () => 1 + pick(3) };
   return inTimedCluster(pick, options, async (cluster) => {
-    const scene = { ...cluster, pick, links };
     for (let round = 0; round < ROUNDS / 2; round++) {
       const [member, next] = [cluster.caches[round] as Cache, cluster.caches[round + 1] as Cache];
       const [crowd, cache] = [new Crowd(`key ${round}`), oneOf(pick, [member, member, next])];
       await crowd.call(cache, "set", 100, PATIENT);
       const change = { add: [next.self], remove: [member.self] };
       const moving = cluster.pass(pick(SPAN_MS)).then(() => member.changeMembers(change, PATIENT));
-      await gather(scene, crowd, cache, false);
-      await gather(scene, crowd, oneOf(pick, [member, next]), false);
+      await gather(cluster, crowd, cache, false);
+      await gather(cluster, crowd, oneOf(pick, [member, next]), false);
       await moving;
-      await finish(scene, crowd);
+      await finish(cluster, crowd);
       await next.set(KEY, round, TTL_MS, PATIENT);
       must(
         next.peek(KEY)?.value === round,

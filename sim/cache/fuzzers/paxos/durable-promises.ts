@@ -1,7 +1,6 @@
 /** Under `paxos`, a replica with a write-ahead log restarts between the prepare and accept phases. It must keep its promise. */
 import type { Cache } from "../../../../src/index.ts";
 import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { KEY, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -11,9 +10,8 @@ const PAUSES_MS = [10, 500, 1500];
 
 /** Two nodes increment a key, and each reaches only the restarting replica. The lower ballot's accept request arrives first. */
 export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = { policy: "paxos", syncMs: 1 + pick(3), timing: NO_REPAIR, connect: gate.connect };
-  return inTimedCluster(pick, options, async ({ caches, network, pass, restart }) => {
+  const options = { policy: "paxos", syncMs: 1 + pick(3), timing: NO_REPAIR };
+  return inTimedCluster(pick, options, async ({ caches, network, pass, restart, gate }) => {
     const [early, late, replica] = shuffled(pick, caches) as [Cache, Cache, Cache];
     const before = pick(2) === 0 ? 0 : await replica.increment(KEY);
     await pass(oneOf(pick, PAUSES_MS));

@@ -1,6 +1,6 @@
 /** Under `paxos`, a node must recover its votes from the write-ahead log, even after the log was rewritten. */
 import { must } from "../../workload/api/api-call.ts";
-import { carries, Gate } from "../harness/held-frames.ts";
+import { carries } from "../harness/held-frames.ts";
 import { votes } from "../harness/node-states.ts";
 import { KEY, TTL_MS, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -11,15 +11,8 @@ const NOTED_MS = 2500;
 
 /** Checks that Paxos votes survive a restart of all nodes, so that the first read afterwards needs no write. */
 export function checkKeptVotes(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
-  const options = {
-    policy: "paxos",
-    syncMs: 1,
-    limits: { logSlackBytes: 200 },
-    timing: NO_REPAIR,
-    connect: gate.connect,
-  };
-  return inTimedCluster(pick, options, async ({ caches, pass, within, restart }) => {
+  const options = { policy: "paxos", syncMs: 1, limits: { logSlackBytes: 200 }, timing: NO_REPAIR };
+  return inTimedCluster(pick, options, async ({ caches, pass, within, restart, gate }) => {
     for (let left = pick(3); left > 0; left--) await oneOf(pick, caches).set(KEY, "before", TTL_MS);
     await oneOf(pick, caches).set(KEY, "last", TTL_MS);
     await pass(pick(2) * NOTED_MS);

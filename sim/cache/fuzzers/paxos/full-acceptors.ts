@@ -7,7 +7,6 @@ import { endOf, must } from "../../workload/api/api-call.ts";
 import { holds, named } from "../harness/node-states.ts";
 import { FIVE, KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const REPLICAS = FIVE.slice(0, 3);
@@ -24,7 +23,7 @@ const WRITES: readonly ((cache: Cache, key: string, value: string) => Promise<un
 
 export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
   const limitsOf = Object.fromEntries(REPLICAS.map((replica) => [replica, CRAMPED]));
-  const options = { ...CLUSTER, limitsOf, connect: createLinks(TRIP_MS / 2).connect };
+  const options = { ...CLUSTER, limitsOf, delayMs: TRIP_MS / 2 };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     for (const cache of shuffled(pick, caches)) {
       for (const key of shuffled(pick, [KEY, "new key"])) {
@@ -45,10 +44,9 @@ export function checkFullReplicas(pick: RandomInt): Promise<string | null> {
 /** One or two replicas have also used up their reserve capacity, and so reject even a deletion. */
 export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
   const full = shuffled(pick, REPLICAS).slice(0, 1 + pick(2));
-  const links = createLinks(TRIP_MS);
   const limitsOf = Object.fromEntries(full.map((replica) => [replica, { recordsMax: 2 }]));
-  const options = { ...CLUSTER, limitsOf, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { ...CLUSTER, limitsOf, delayMs: TRIP_MS };
+  return inTimedCluster(pick, options, async ({ caches, pass, links }) => {
     const cache = named(caches, "d");
     // Use up the reserve, which is half of the limit and is available only to deletions.
     for (const key of ["one", "two", "three"]) await cache.delete(key);

@@ -3,16 +3,14 @@ import type { Cache } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { KEY } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const SHORT_MS = 300;
 
 /** The first holder may miss the acknowledgement of its release, and releases again later. */
 export function checkLockSuccessors(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(1);
-  const options = { policy: "paxos", timing: { deadlineMs: SHORT_MS }, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches }) => {
+  const options = { policy: "paxos", timing: { deadlineMs: SHORT_MS }, delayMs: 1 };
+  return inTimedCluster(pick, options, async ({ caches, links }) => {
     const [first, second, waiter] = shuffled(pick, caches) as [Cache, Cache, Cache];
     const former = await first.lock(KEY, { ttlMs: SHORT_MS });
     must(former !== undefined, "a node did not get a free lock");

@@ -1,10 +1,8 @@
 /** Under `paxos`, non-replicas compete for a key, and each reaches only some of its replicas. */
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { Gate } from "../harness/held-frames.ts";
 import { named, votes } from "../harness/node-states.ts";
 import { FIVE, KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { shuffled, type RandomInt } from "../harness/random.ts";
 
 const REPLICAS = ["a", "b", "c"];
@@ -15,11 +13,10 @@ const MUCH = 1000;
 
 /** A replica restarts empty between the prepare and accept phases. It must recover its promise while catching up. */
 export function checkInheritedPromises(pick: RandomInt): Promise<string | null> {
-  const gate = new Gate();
   const [unasked = "", emptied = "", witness = ""] = shuffled(pick, REPLICAS);
   const [early = "", late = ""] = shuffled(pick, OUTSIDERS);
-  return inTimedCluster(pick, { ...CLUSTER, connect: gate.connect }, async (cluster) => {
-    const { caches, network, pass, restart, within } = cluster;
+  return inTimedCluster(pick, CLUSTER, async (cluster) => {
+    const { caches, network, pass, restart, within, gate } = cluster;
     const count = (node: string) => endOf(named(caches, node).increment(KEY, 1, TTL_MS, PATIENT));
     network.cut([late], [unasked]);
     network.cut([early], [witness]);
@@ -50,10 +47,9 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
  * write only if Paxos chooses it.
  */
 export function checkOutbidRead(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(1);
   const [lone = "", ...others] = shuffled(pick, REPLICAS);
   const [writer = "", reader = ""] = shuffled(pick, OUTSIDERS);
-  return inTimedCluster(pick, { ...CLUSTER, connect: links.connect }, async ({ caches, network, pass }) => {
+  return inTimedCluster(pick, { ...CLUSTER, delayMs: 1 }, async ({ caches, network, pass, links }) => {
     await named(caches, writer).set(KEY, 0);
     network.cut([writer, lone], others);
     await endOf(named(caches, writer).increment(KEY, MUCH, TTL_MS, { deadlineMs: 20 }));

@@ -3,7 +3,6 @@ import { type Cache, StoreFullError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const TRIP_MS = 6;
@@ -28,8 +27,7 @@ const OTHERS: readonly Call[] = ["increment", "touch", "get", "hurriedGet", "hur
 
 /** On full nodes, an oversized write or a timed-out call must fail alone. All other calls must complete promptly. */
 export function checkQueuedCalls(pick: RandomInt): Promise<string | null> {
-  const { connect } = createLinks(TRIP_MS / 2);
-  const options = { policy: "paxos", limits: { bytesMax: BYTES_MAX }, connect };
+  const options = { policy: "paxos", limits: { bytesMax: BYTES_MAX }, delayMs: TRIP_MS / 2 };
   const some = (from: readonly Call[]): Call[] => Array.from({ length: pick(4) }, () => oneOf(pick, from));
   // Put the oversized write last, because the node checks capacity only for the last write of a batch.
   const mixed: Call[] = [...some(OTHERS), ...some(["set"]), ...some(OTHERS), "tooLarge", ...some(OTHERS)];
@@ -51,9 +49,8 @@ export function checkQueuedCalls(pick: RandomInt): Promise<string | null> {
 
 /** Any number of reads or writes within one round trip must cost two operations: the first call, and one batch of the rest. */
 export function checkCoalescedCalls(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(TRIP_MS / 2);
-  const options = { policy: "paxos", nodes: FIVE, timing: NO_REPAIR, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+  const options = { policy: "paxos", nodes: FIVE, timing: NO_REPAIR, delayMs: TRIP_MS / 2 };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass, links }) => {
     const cache = oneOf(pick, caches);
     await cache.set(KEY, 1000);
     for (let round = 0; round < 3; round++) {

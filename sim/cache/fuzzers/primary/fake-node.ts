@@ -15,7 +15,7 @@ import { createAbsoluteTtlClock } from "../../../../src/storage/ttl/ttl-clock.ts
 import type { PolicyReply, PolicyRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { createParts, type MemberParts, membersNamed, mustEqual } from "../membership/member-parts.ts";
-import { OWN_INCARNATION, playCalls, type FakeCalls } from "../membership/fake-calls.ts";
+import { OWN_INCARNATION, playCalls, type FakeCalls } from "../harness/fake-calls.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { FIVE } from "../harness/settings.ts";
 

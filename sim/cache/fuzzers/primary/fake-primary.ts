@@ -6,7 +6,7 @@ import { writeWriteVersion } from "../../../../src/replication/policy-bodies.ts"
 import { counterAt } from "../../../../src/policies/primary/epochs.ts";
 import type { PrimaryReply, AskKind } from "../../../../src/policies/primary/messages.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../../../../src/base/messages.ts";
-import { OWN_INCARNATION } from "../membership/fake-calls.ts";
+import { OWN_INCARNATION } from "../harness/fake-calls.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { FakeNode, type Sent } from "./fake-node.ts";

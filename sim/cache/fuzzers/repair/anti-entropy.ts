@@ -3,7 +3,6 @@
  * finish even on a full node. Between identical replicas, each must cost a single request.
  */
 import { isDeepStrictEqual } from "node:util";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
@@ -33,7 +32,7 @@ export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
     policy: { ...policy, background: ["repair" as const] },
     connect,
     replication: oneOf(pick, [2, 2, 3]),
-    hooks: { ...NO_HOOKS, sizes },
+    sizes,
     timing: { repairMs: REPAIR_MS },
     limitsOf: isCramped ? { [CRAMPED]: { recordsMax: 6 } } : {},
   };

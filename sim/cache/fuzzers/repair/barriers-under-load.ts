@@ -28,7 +28,8 @@ export function checkBusyBarriers(pick: RandomInt): Promise<string | null> {
     members: ["a", "b", "c"],
     limits: { recordsMax: keys.length },
     timing: { healthMs: 60_000, statisticsMs: 60_000, expiryMs: 60, retryMs: 20, retryMsMax: 40 },
-    connect: (transport, clock) => (pick(3) === 0 ? delayIncoming(transport, clock, pick(15)) : transport),
+    connect: (transport, clock) =>
+      pick(3) === 0 ? delayIncoming(transport.self, pick(15))(transport, clock) : transport,
   };
   const heeding = ({ kit }: Work, request: number): boolean[] =>
     kits

@@ -3,7 +3,6 @@
  * between rounds.
  */
 import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
 import { FakeReplicas } from "./fake-replicas.ts";
@@ -25,7 +24,7 @@ export function checkPurgePacing(pick: RandomInt): Promise<string | null> {
     dropsTogether: 1 + pick(2),
     recordsPerLook: oneOf(pick, [8, 8192]),
   };
-  const options = { peers: oneOf(pick, [[], [], ["b"]]), timing: TIMING, hooks: { ...NO_HOOKS, sizes } };
+  const options = { peers: oneOf(pick, [[], [], ["b"]]), timing: TIMING, sizes };
   return amongFakePeers(pick, { ...options, works: ["expiry"] }, async (stage) => {
     const { kit, longestTurnMs, pass, slowDown } = stage;
     mustRest(pick, stage);

@@ -8,10 +8,10 @@ import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { createMerkleTree } from "../harness/merkle-trees.ts";
 import { SIZES } from "../../../../src/base/sizes.ts";
-import type { PendingCall } from "../../../../src/wire/transport/rpc.ts";
 import type { RequestMessage, TreeReply } from "../../../../src/base/messages.ts";
 import type { RandomInt } from "../harness/random.ts";
 import type { PullHost } from "../../../../src/replication/repair/pull-host.ts";
+import { playCalls } from "../harness/fake-calls.ts";
 
 const PEER = "peer";
 const KEYS_MAX = 20;
@@ -49,15 +49,18 @@ function drawPair(pick: RandomInt, isCut: boolean) {
   for (const size of ["versionsPerPull", "rangesPerComparison", "keysPerRange", "keysPerFetch"] as const)
     Object.assign(sizes, { [size]: 1 + pick(6) });
   const clock = createControlledClock();
-  const calls = new Map<number, PendingCall>();
   const steps: (() => void)[] = [];
   const lacking = (): string[] =>
     [...given.keys()].filter((key) => counterOf(own, key) < counterOf(given, key));
   const pair = { clock, tooLarge, lacking, run, isLossy: false, timesNoted: 0 };
-  let requests = 0;
+  const { rpc, pending } = playCalls({
+    incarnation: 1,
+    onSent: (_to, request) =>
+      (pair.isLossy && pick(6) === 0) || steps.push(() => answer(request as RequestMessage)),
+  });
 
   function answer(request: RequestMessage): void {
-    const call = calls.get(request.request);
+    const call = pending.get(request.request);
     if (request.type === "tree") call?.onReply(PEER, answerTree(peer, "self", request) as TreeReply);
     else if (request.type === "fetch") call?.onReply(PEER, answerFetch(peer, request));
     else if (request.type === "pull") call?.onReply(PEER, answerPull(peer, "self", request));
@@ -77,15 +80,6 @@ function drawPair(pick: RandomInt, isCut: boolean) {
       const tree = createMerkleTree();
       for (const record of records.values()) tree.put(record);
       return tree;
-    };
-    const rpc = {
-      incarnation: 1,
-      nextRequest: () => ++requests,
-      encode: (request: RequestMessage) => request,
-      expect: (request: number, call: PendingCall) => calls.set(request, call),
-      forget: (request: number) => calls.delete(request),
-      send: (_: string, request: RequestMessage) =>
-        (pair.isLossy && pick(6) === 0) || steps.push(() => answer(request)),
     };
     return {
       rpc,

@@ -2,7 +2,6 @@
  * A node must resend each hint until its replica replies, for at most three eighths of the grace period. It must throttle hints
  * to a silent replica, not resend a long value that may be in transit, and send nothing to a former replica.
  */
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, type FakeOptions, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
@@ -28,7 +27,7 @@ const OPTIONS: FakeOptions = {
   peers: [...REPLICAS, "d"],
   members: MEMBERS,
   works: ["hints"],
-  hooks: { ...NO_HOOKS, sizes: { hintsPerRound: PER_ROUND } },
+  sizes: { hintsPerRound: PER_ROUND },
   timing: { repairMs: ROUND_MS, graceMs: GRACE_MS },
 };
 

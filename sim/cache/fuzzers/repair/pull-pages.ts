@@ -3,7 +3,7 @@
  * size limit. The reply must also say what the node itself has missed or purged.
  */
 import { isDeepStrictEqual } from "node:util";
-import { NO_HOOKS, sizeOf } from "../../../../src/base/hooks.ts";
+import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { compareMaybeVersions } from "../../../../src/base/version.ts";
 import { childPaths, ROOT } from "../../../../src/replication/quorum/merkle.ts";
@@ -25,8 +25,8 @@ interface Scene extends FakePeerStage {
 }
 
 export function checkPullResponses(pick: RandomInt): Promise<string | null> {
-  const hooks = { ...NO_HOOKS, sizes: drawSizes(pick) };
-  return amongFakePeers(pick, { peers: MEMBERS.slice(1), works: [], hooks }, async (stage) => {
+  const sizes = drawSizes(pick);
+  return amongFakePeers(pick, { peers: MEMBERS.slice(1), works: [], sizes }, async (stage) => {
     const { store, membership, catchUp, ttl } = stage.kit;
     const own = MIXED_KEYS.filter((key) => membership.mayHold(key));
     const ask = createAsk(stage);

@@ -5,11 +5,11 @@
  */
 import { isRollCall } from "../../../../src/replication/membership/roll-call.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { FIVE } from "../harness/settings.ts";
+import { FIVE, without } from "../harness/settings.ts";
 import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
-const PEERS = FIVE.filter((node) => node !== SELF);
+const PEERS = without(FIVE, SELF);
 const RETRY_MS = 40;
 const CHANGES = 2;
 
@@ -35,11 +35,7 @@ export function checkRepairPace(pick: RandomInt): Promise<string | null> {
       for (const peer of PEERS) deliver(peer, { type: "ping", incarnation: 1, request: 1 });
       const [old, next] = [members, drawMembers()];
       move(next, old);
-      await mustHurry(
-        stage,
-        listen,
-        old.filter((node) => node !== SELF),
-      );
+      await mustHurry(stage, listen, without(old, SELF));
       await mustTakeTurns(stage, listen);
       move(next, null);
       members = next;

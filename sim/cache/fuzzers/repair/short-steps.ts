@@ -1,9 +1,8 @@
 /** Work on many records must run in short steps, so that it does not delay calls. */
 import { createDueRecords } from "../../../../src/replication/repair/due-records.ts";
 import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
-import { must } from "../../workload/api/api-call.ts";
+import { must, entriesOf } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { keysOf, QUIET, SOON_MS } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
@@ -18,21 +17,17 @@ const LONG_TTL_MS = 600_000;
 /** Only a few of many records are due for purging. No single step may scan all the others. */
 export function checkLongSearches(pick: RandomInt): Promise<string | null> {
   const keys = keysOf(200);
-  const hooks = { ...NO_HOOKS, sizes: { recordsPerLook: 1 } };
   const timing = { ...QUIET, statisticsMs: 60_000, expiryMs: 300 };
   const options = {
     policy: "quorum",
     members: ["a", "b"],
-    hooks,
+    sizes: { recordsPerLook: 1 },
     timing,
     limits: { recordsMax: keys.length },
   };
   return inTimedCluster(pick, options, async (cluster) => {
     const [cache] = cluster.caches;
-    await cache.setMany(
-      keys.map((key) => [key, 1]),
-      LONG_TTL_MS,
-    );
+    await cache.setMany(entriesOf(keys, 1), LONG_TTL_MS);
     const ended = [oneOf(pick, keys), oneOf(pick, keys)];
     for (const key of ended) await cache.delete(key);
     cluster.slowDown(() => 0.1);

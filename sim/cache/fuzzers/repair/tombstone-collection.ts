@@ -3,7 +3,6 @@
  * other replicas confirmed it. It must not purge earlier or much later, despite lost messages, rejections, restarts and
  * membership changes.
  */
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
@@ -38,7 +37,7 @@ function drawOptions(pick: RandomInt): FakeOptions & { readonly members: readonl
     replication: oneOf(pick, [1, 2, 3, 3, 3, 3]),
     policyOptions: { read: 1, write: 1 },
     works: ["expiry"],
-    hooks: { ...NO_HOOKS, sizes },
+    sizes,
     timing: { graceMs: GRACE_MS, expiryMs: EXPIRY_MS, retryMs: 20 },
     // Sometimes give the store barely enough capacity. Use a policy that never purges tombstones early in that case, because this
     // fuzzer tests the grace period.

@@ -11,10 +11,9 @@ import { counterAt } from "../../../../src/policies/primary/epochs.ts";
 import type { Json } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
-import { type VirtualTime, START_MS } from "../harness/virtual-time.ts";
+import { START_MS } from "../harness/virtual-time.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
-import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
+import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
 import { ASKED, FOLLOWER, Replica, PRIMARY, SUCCESSOR } from "./fake-follower.ts";
@@ -62,10 +61,9 @@ function tryFollower(pick: RandomInt, replica: Replica): void {
   }
 }
 
-interface Scene extends VirtualTime {
+interface Scene extends TimedCluster {
   readonly primary: Replica;
   readonly follower: Replica;
-  readonly links: Links;
 }
 
 /** Lets the primary resend its last write, and checks that it adopts the epoch from the follower's rejection. */
@@ -108,15 +106,15 @@ async function tryPrimary(pick: RandomInt, scene: Scene, cache: Cache): Promise<
 }
 
 export function checkFollowingReplicas(pick: RandomInt): Promise<string | null> {
-  const [primary, follower, bystander, links] = [new Replica(), new Replica(), new Replica(), createLinks(1)];
+  const [primary, follower, bystander] = [new Replica(), new Replica(), new Replica()];
   const create: Policy["create"] = (kit) =>
     (kit.self === PRIMARY ? primary : kit.self === FOLLOWER ? follower : bystander).create(kit);
-  const policy = { ...asyncPrimary, create, toJSON: () => asyncPrimary.name };
-  const options = { policy, timing: { ...QUIET, retryMs: RETRY_MS }, connect: links.connect };
+  const policy = { ...asyncPrimary, create };
+  const options = { policy, timing: { ...QUIET, retryMs: RETRY_MS }, delayMs: 1 };
   return inTimedCluster(pick, options, async (cluster) => {
     await cluster.pass(RETRY_MS);
-    links.delayOf = () => Infinity;
-    await tryPrimary(pick, { ...cluster, primary, follower, links }, named(cluster.caches, PRIMARY));
+    cluster.links.delayOf = () => Infinity;
+    await tryPrimary(pick, { ...cluster, primary, follower }, named(cluster.caches, PRIMARY));
     tryFollower(pick, bystander);
   });
 }

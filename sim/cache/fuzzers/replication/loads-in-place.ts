@@ -2,10 +2,8 @@
 import type { Cache } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { named } from "../harness/node-states.ts";
-import type { VirtualTime } from "../harness/virtual-time.ts";
 import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
-import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
+import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustMatch } from "./expected.ts";
@@ -14,7 +12,7 @@ const STORIES = 8;
 const SOON_MS = 20;
 const SETTLED_MS = 3 * SOON_MS;
 
-interface Scene extends VirtualTime {
+interface Scene extends TimedCluster {
   readonly key: string;
   readonly policy: string;
   readonly cache: Cache;
@@ -50,8 +48,8 @@ const CALLS = {
   delete: (cache: Cache, key: string) => cache.delete(key),
 };
 
-async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], links: Links): Promise<void> {
-  const { key, policy, cache, replicas, pass } = scene;
+async function tryLoad(scene: Scene): Promise<void> {
+  const { pick, caches, links, key, policy, cache, replicas, pass } = scene;
   const [met, makePast] = oneOf(pick, PASTS);
   const calls = [0, 1]
     .slice(pick(3))
@@ -83,14 +81,14 @@ async function tryLoad(pick: RandomInt, scene: Scene, caches: readonly Cache[], 
 }
 
 export function checkLoadsInPlace(pick: RandomInt): Promise<string | null> {
-  const [[policy, kits], links] = [withKits(oneOf(pick, [...POLICIES, "paxos", "paxos"])), createLinks(1)];
+  const [policy, kits] = withKits(oneOf(pick, [...POLICIES, "paxos", "paxos"]));
   const nodes = pick(4) === 0 ? ["a"] : ["a", "b", "c"];
-  return inTimedCluster(pick, { policy, nodes, timing: QUIET, connect: links.connect }, async (cluster) => {
+  return inTimedCluster(pick, { policy, nodes, timing: QUIET, delayMs: 1 }, async (cluster) => {
     for (const key of keysOf(STORIES)) {
       const names = kits[0]?.placement.ownersOf(key) ?? [];
       const replicas = names.flatMap((name) => kits.filter(({ self }) => self === name));
       const cache = named(cluster.caches, oneOf(pick, names.slice(0, 2)));
-      await tryLoad(pick, { ...cluster, key, policy: policy.name, cache, replicas }, cluster.caches, links);
+      await tryLoad({ ...cluster, key, policy: policy.name, cache, replicas });
     }
   });
 }

@@ -3,7 +3,7 @@ import { type Cache, IndeterminateError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 /** More nodes than a `paxos` record can list as recent authors. */
@@ -11,9 +11,8 @@ const MANY = [...FIVE, "f", "g", "h", "i", "j"];
 
 /** A change whose acknowledgement is lost must apply at most once, however many nodes change the key before its node retries. */
 export function checkLostConfirmation(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(1);
-  const options = { policy: "paxos", nodes: MANY, timing: NO_REPAIR, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { policy: "paxos", nodes: MANY, timing: NO_REPAIR, delayMs: 1 };
+  return inTimedCluster(pick, options, async ({ caches, pass, links }) => {
     const cache = oneOf(pick, caches);
     const others = caches.filter((each) => each !== cache).slice(oneOf(pick, [0, 1, 2, pick(MANY.length)]));
     await cache.set(KEY, 0);
@@ -36,9 +35,8 @@ export function checkLostConfirmation(pick: RandomInt): Promise<string | null> {
 
 /** A value expires on its way to a reader, but was renewed in time. The reader must not miss, since the key always had a value. */
 export function checkRenewedMeanwhile(pick: RandomInt): Promise<string | null> {
-  const links = createLinks(1);
-  const options = { policy: oneOf(pick, POLICIES), nodes: FIVE, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  const options = { policy: oneOf(pick, POLICIES), nodes: FIVE, delayMs: 1 };
+  return inTimedCluster(pick, options, async ({ caches, pass, links }) => {
     const replicas = replicasAmong(FIVE);
     const [reader, writer] = caches.filter(({ self }) => !replicas.includes(self)) as [Cache, Cache];
     const ttlMs = 40 + pick(30);

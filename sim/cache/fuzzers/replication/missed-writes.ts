@@ -5,7 +5,7 @@ import { aheadOf } from "../harness/skew.ts";
 import { named } from "../harness/node-states.ts";
 import { FIVE, KEY, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 
 const NODES = [...FIVE, "f"];
@@ -13,7 +13,7 @@ const APART_MS = 100;
 const ROUNDS = 4;
 
 export function checkMissedWrites(pick: RandomInt): Promise<string | null> {
-  const [links, replicas] = [createLinks(1), replicasAmong(NODES)];
+  const replicas = replicasAmong(NODES);
   // Write from non-replicas, which have no local knowledge of the key's earlier versions.
   const writers = NODES.filter((node) => !replicas.includes(node));
   const options = {
@@ -22,9 +22,9 @@ export function checkMissedWrites(pick: RandomInt): Promise<string | null> {
     clockOf: (node: string, clock: Clock) => aheadOf(clock, Math.max(0, writers.indexOf(node)) * APART_MS),
     clockSkewMs: writers.length * APART_MS,
     timing: QUIET,
-    connect: links.connect,
+    delayMs: 1,
   };
-  return inTimedCluster(pick, options, async ({ caches, pass }) => {
+  return inTimedCluster(pick, options, async ({ caches, pass, links }) => {
     for (let round = 1; round <= ROUNDS; round++) {
       const deaf = shuffled(pick, replicas);
       let last = "";

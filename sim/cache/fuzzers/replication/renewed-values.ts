@@ -4,7 +4,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong, type DelayOf } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const NODES = ["a", "b", "c", "d"];
@@ -18,9 +18,8 @@ const CALLS: Readonly<Record<string, (cache: Cache) => Promise<boolean>>> = {
 };
 
 function tryPolicy(pick: RandomInt, policy: string): Promise<string | null> {
-  const links = createLinks(0);
-  links.delayOf = (_from, to) => (to === READER ? LATE_MS : 0);
-  const options = { policy, nodes: NODES, timing: { ...QUIET, ...PATIENT }, connect: links.connect };
+  const delayMs: DelayOf = (_from, to) => (to === READER ? LATE_MS : 0);
+  const options = { policy, nodes: NODES, timing: { ...QUIET, ...PATIENT }, delayMs };
   return inTimedCluster(pick, options, async ({ caches, pass }) => {
     const writer = named(caches, oneOf(pick, REPLICAS));
     for (const [name, call] of Object.entries(CALLS)) {

@@ -1,10 +1,9 @@
 /** Checks the operation costs stated in `docs/cache/policies.md`, on a network with known latency. */
-import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Cache } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE, KEY, keysOf, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
-import { createLinks, replicasAmong } from "../harness/watched-links.ts";
+import { replicasAmong, type DelayOf } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 const ONE_WAY_MS = 3;
@@ -33,13 +32,12 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
   const replicas = replicasAmong(FIVE);
   const slow = pick(3) === 0 ? replicas[1 + pick(2)] : undefined;
   const slowMs = oneOf(pick, [4 * TRIP_MS, Infinity]);
-  const links = createLinks(ONE_WAY_MS);
-  links.delayOf = (from, to) => (from === slow || to === slow ? slowMs : ONE_WAY_MS);
+  const delayMs: DelayOf = (from, to) => (from === slow || to === slow ? slowMs : ONE_WAY_MS);
   const ttlMode = oneOf(pick, ["absolute", "relative"] as const);
   // The documented costs exclude a primary's retransmissions, so postpone those.
   const timing = { ...NO_REPAIR, ...(policy === "async-primary" && { retryMs: 1000, retryMsMax: 1000 }) };
-  const options = { policy, nodes: FIVE, ttlMode, timing, connect: links.connect };
-  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+  const options = { policy, nodes: FIVE, ttlMode, timing, delayMs };
+  return inTimedCluster(pick, options, async ({ caches, clock, pass, links }) => {
     const users = caches.filter(({ self }) => self !== slow);
     for (const cache of [0, 1].flatMap(() => users.splice(pick(users.length), 1))) {
       let last: Call | null = null;
@@ -69,14 +67,8 @@ export function checkCosts(pick: RandomInt): Promise<string | null> {
 /** With `paxos`, a node caches the keys that it changed most recently. Changing one of those again must take one round trip. */
 export function checkRecentKeyCache(pick: RandomInt): Promise<string | null> {
   const count = 2 + pick(4);
-  const hooks = { ...NO_HOOKS, sizes: { ownRecords: count, ownVersions: count } };
-  const options = {
-    policy: "paxos",
-    nodes: FIVE,
-    hooks,
-    timing: NO_REPAIR,
-    connect: createLinks(ONE_WAY_MS).connect,
-  };
+  const sizes = { ownRecords: count, ownVersions: count };
+  const options = { policy: "paxos", nodes: FIVE, sizes, timing: NO_REPAIR, delayMs: ONE_WAY_MS };
   return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
     const cache = oneOf(pick, caches);
     const keys = keysOf(count * (3 + pick(4)) + pick(count));
@@ -100,16 +92,15 @@ export function checkHedgedReads(pick: RandomInt): Promise<string | null> {
     ...(policy === "quorum" && { read, write: replication }),
   };
   const usualMs = 2 * (5 + pick(10));
-  const links = createLinks(usualMs / 2);
   const options = {
     policy,
     policyOptions,
     replication,
     nodes: FIVE,
     timing: NO_REPAIR,
-    connect: links.connect,
+    delayMs: usualMs / 2,
   };
-  return inTimedCluster(pick, options, async ({ caches, clock, pass }) => {
+  return inTimedCluster(pick, options, async ({ caches, clock, pass, links }) => {
     const cache = oneOf(pick, caches);
     const others = replicasAmong(FIVE, replication).filter((replica) => replica !== cache.self);
     const needed = read - (replication - others.length);

@@ -7,8 +7,7 @@ import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { type Shift, shifted } from "../harness/skew.ts";
 import type { VirtualTime } from "../harness/virtual-time.ts";
 import { FIVE } from "../harness/settings.ts";
-import { inTimedCluster } from "../harness/timed-cluster.ts";
-import { createLinks, type Links } from "../harness/watched-links.ts";
+import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 
 export const DEADLINE_MS = 200;
@@ -69,11 +68,9 @@ export class ScriptedNode {
   }
 }
 
-export interface ScriptedCluster extends VirtualTime {
-  readonly pick: RandomInt;
+export interface ScriptedCluster extends TimedCluster {
   readonly isAbd: boolean;
   readonly nodes: readonly ScriptedNode[];
-  readonly links: Links;
   /** The read quorum size. `write` is the write quorum size. */
   readonly read: number;
   readonly write: number;
@@ -84,8 +81,7 @@ export interface ScriptedCluster extends VirtualTime {
 function scripted(name: string, nodeOf: (name: string) => ScriptedNode): Policy {
   const usual = policyNamed(name) as Policy;
   const create: Policy["create"] = (kit) => usual.create(nodeOf(kit.self).adopt(kit));
-  // `toJSON` makes failure reports show only the policy's name.
-  return Object.assign({ toJSON: () => name }, usual, { background: [], create });
+  return { ...usual, background: [], create };
 }
 
 /** Runs `play` on a new scripted cluster. Returns a failure description, or null. */
@@ -101,7 +97,6 @@ export function inScriptedCluster(
   const drawSize = (): number =>
     isAbd || pick(2) === 0 ? majority : oneOf(pick, [1, 1 + pick(replication)]);
   const [read, write, clockSkewMs] = [drawSize(), drawSize(), oneOf(pick, [0, 20])];
-  const links = createLinks(0);
   const options = {
     policy: scripted(policy, nodeOf),
     policyOptions: isAbd ? {} : { read, write },
@@ -112,7 +107,7 @@ export function inScriptedCluster(
     eviction,
     limits: LIMITS,
     timing: TIMING,
-    connect: links.connect,
+    delayMs: 0,
     clockOf: (name: string, clock: VirtualTime["clock"]) => shifted(clock, nodeOf(name).shift),
   };
   return inTimedCluster(pick, options, async (cluster) => {
@@ -121,6 +116,6 @@ export function inScriptedCluster(
       cache.subscribe((event) => void nodeOf(cache.self).events.push(event));
     }
     await cluster.pass(1);
-    await play({ ...cluster, pick, isAbd, nodes, links, read, write, clockSkewMs });
+    await play({ ...cluster, isAbd, nodes, read, write, clockSkewMs });
   });
 }

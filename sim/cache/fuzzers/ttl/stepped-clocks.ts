@@ -28,31 +28,28 @@ async function change(
 
 export function checkSteppedClocks(pick: RandomInt): Promise<string | null> {
   const policy = oneOf(pick, ["abd", "paxos", "paxos", "async-primary"]);
+  const replication = oneOf(pick, [1, 3]);
   // Let every replica receive every write at once. Otherwise repair would copy an old record with its expiry from before a clock
   // step.
-  return inTimedCluster(
-    pick,
-    { policy, replication: oneOf(pick, [1, 3]) },
-    async ({ caches, clock, shift, pass }) => {
-      const ends = new Map<string, number>();
-      const nowMs = (): number => clock.now().monoMs;
-      const leftMs = (key: string): number => Math.max(0, (ends.get(key) ?? 0) - nowMs());
-      for (let round = 1; round <= ROUNDS; round++) {
-        for (const key of KEYS) {
-          // Take the time now: a TTL counts from the start of the call, even if the call then has to wait for a later ballot.
-          const calledMs = nowMs();
-          const ttlMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
-          ends.set(key, calledMs + ttlMs);
-        }
-        await pass(oneOf(pick, PAUSES_MS));
-        shift.wallMs -= oneOf(pick, STEPS_MS);
-        await pass(pick(2) * oneOf(pick, PAUSES_MS));
-        for (const key of KEYS.filter(() => pick(3) > 0)) {
-          const reportedMs = (await oneOf(pick, caches).remainingMs(key)) ?? 0;
-          const what = `after ${round} steps back of the wall clock, a value had ${leftMs(key)} ms left`;
-          must(reportedMs === leftMs(key), `${what}, and a node said ${reportedMs} ms`);
-        }
+  return inTimedCluster(pick, { policy, replication }, async ({ caches, clock, shift, pass }) => {
+    const ends = new Map<string, number>();
+    const nowMs = (): number => clock.now().monoMs;
+    const leftMs = (key: string): number => Math.max(0, (ends.get(key) ?? 0) - nowMs());
+    for (let round = 1; round <= ROUNDS; round++) {
+      for (const key of KEYS) {
+        // Take the time now: a TTL counts from the start of the call, even if the call then has to wait for a later ballot.
+        const calledMs = nowMs();
+        const ttlMs = await change(pick, oneOf(pick, caches), key, leftMs(key), policy === "paxos");
+        ends.set(key, calledMs + ttlMs);
       }
-    },
-  );
+      await pass(oneOf(pick, PAUSES_MS));
+      shift.wallMs -= oneOf(pick, STEPS_MS);
+      await pass(pick(2) * oneOf(pick, PAUSES_MS));
+      for (const key of KEYS.filter(() => pick(3) > 0)) {
+        const reportedMs = (await oneOf(pick, caches).remainingMs(key)) ?? 0;
+        const what = `after ${round} steps back of the wall clock, a value had ${leftMs(key)} ms left`;
+        must(reportedMs === leftMs(key), `${what}, and a node said ${reportedMs} ms`);
+      }
+    }
+  });
 }

@@ -178,6 +178,6 @@ export function createLatch(): { readonly opened: Promise<void>; readonly open: 
   return { opened, open };
 }
 
-export function entriesOf(keys: readonly string[], value: string): [string, string][] {
+export function entriesOf<Value>(keys: readonly string[], value: Value): [string, Value][] {
   return keys.map((key) => [key, value]);
 }

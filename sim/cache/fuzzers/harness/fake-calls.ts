@@ -12,22 +12,26 @@ export interface FakeCalls {
   readonly pending: Map<number, PendingCall>;
 }
 
-interface Listeners {
+interface FakeCallOptions {
+  /** The incarnation of the node that makes the calls. */
+  readonly incarnation?: number;
   readonly onSent: (to: string, message: Message) => void;
   readonly onIncarnationsSent?: (to: string) => void;
 }
 
-export function playCalls({ onSent, onIncarnationsSent = () => {} }: Listeners): FakeCalls {
+export function playCalls(options: FakeCallOptions): FakeCalls {
+  const { incarnation = OWN_INCARNATION, onSent, onIncarnationsSent = () => {} } = options;
   const pending = new Map<number, PendingCall>();
   let lastRequest = 0;
   const rpc = {
-    incarnation: OWN_INCARNATION,
+    incarnation,
     nextRequest: () => ++lastRequest,
     encode: (message: Message) => ({ message }),
     send: (to: string, { message }: { readonly message: Message }) => onSent(to, message),
     tellLives: onIncarnationsSent,
     expect: (request: number, call: PendingCall) => pending.set(request, call),
     forget: (request: number) => pending.delete(request),
+    awaits: (request: number) => pending.has(request),
   };
   return { rpc: rpc as never, pending };
 }
