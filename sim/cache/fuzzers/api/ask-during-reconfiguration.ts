@@ -4,7 +4,7 @@ import { endOf } from "../../workload/api/api-call.ts";
 import { FIVE, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { has, mustBe } from "./events-and-statistics.ts";
+import { mustHave } from "../harness/checks.ts";
 
 const TOPIC = "topic";
 
@@ -23,7 +23,7 @@ export function checkAskedMembers(pick: RandomInt): Promise<string | null> {
       heard.length = 0;
       const seen = { ...(await endOf(asker.ask(self, TOPIC, null, PATIENT))), heard };
       const expected = { value: self, heard: [asker.self] };
-      mustBe(has(seen, expected), `${asker.self} asked ${self}:`, seen, expected);
+      mustHave(seen, expected, `${asker.self} asked ${self}:`);
     }
     const [first, , , added, outsider] = caches as readonly Cache[] as [Cache, Cache, Cache, Cache, Cache];
     await pass(1);

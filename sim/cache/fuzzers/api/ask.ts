@@ -1,11 +1,10 @@
 /** `ask` and `onAsk` deliver any JSON once and unchanged, to other nodes and to the calling node, and fail as documented. */
-import { isDeepStrictEqual } from "node:util";
 import type { Cache, Json } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { has, mustBe } from "./events-and-statistics.ts";
+import { mustSatisfy, has, mustBe, mustHave } from "../harness/checks.ts";
 
 const USUAL_MS = 30;
 const BYTES_MAX = 40;
@@ -34,7 +33,7 @@ interface Talk extends TimedCluster {
 
 async function mustFail(call: Promise<unknown>, code: string, what: string): Promise<void> {
   const end = await endOf(call);
-  mustBe(has(end.error, { code }), `${what}, and it ended with`, end, code);
+  mustSatisfy(has(end.error, { code }), `${what}, and it ended with`, end, code);
 }
 
 async function echo({ pick, asker, asked, what, ask }: Talk): Promise<void> {
@@ -46,12 +45,7 @@ async function echo({ pick, asker, asked, what, ask }: Talk): Promise<void> {
     );
     const reported = [await ask(body), heard];
     const expected = [answer, [[body, asker.self]]];
-    mustBe(
-      isDeepStrictEqual(reported, expected),
-      `${what}, and the answer and the questions were`,
-      reported,
-      expected,
-    );
+    mustBe(reported, expected, `${what}, and the answer and the questions were`);
   }
 }
 
@@ -59,7 +53,7 @@ async function topics({ asker, asked, what }: Talk): Promise<void> {
   const ends = TOPICS.map((topic, place) => asked.onAsk(topic, () => place));
   for (const [place, topic] of TOPICS.entries()) {
     const answer = await asker.ask(asked.self, topic, null);
-    mustBe(answer === place, `${what} about ${JSON.stringify(topic)}, and heard`, answer, place);
+    mustBe(answer, place, `${what} about ${JSON.stringify(topic)}, and heard`);
   }
   for (const end of ends) end();
   for (const topic of TOPICS)
@@ -72,7 +66,7 @@ async function replace({ asked, what, ask }: Talk): Promise<void> {
   asked.onAsk(TOPIC, () => "second");
   endFirst();
   const end = await endOf(ask(null));
-  mustBe(end.value === "second", `${what} after an earlier listener had left, and heard`, end, "second");
+  mustSatisfy(end.value === "second", `${what} after an earlier listener had left, and heard`, end, "second");
 }
 
 async function sizes({ pick, asked, what, ask }: Talk): Promise<void> {
@@ -89,12 +83,7 @@ async function refuse({ asker, asked, what, ask }: Talk): Promise<void> {
   asked.onAsk(TOPIC, () => Promise.reject(new RangeError("the reason")));
   const { error } = await endOf(ask(null));
   const isReported = has(error, { code: "unavailable" }) && String(error).includes("the reason");
-  mustBe(
-    isReported,
-    `${what}, the program threw, and the call ended with`,
-    error,
-    "unavailable, with the reason",
-  );
+  mustSatisfy(isReported, `${what}, the program threw, and it got`, error, "unavailable, with the reason");
   await mustFail(ask(null, 0), "invalid-deadline", `${what} without time`);
   await mustFail(asker.ask("nobody", TOPIC, null), "invalid-members", "a node asked a stranger");
   await mustFail(asker.ask(asked.self, "", null), "invalid-key", `${what} without a topic`);
@@ -113,7 +102,7 @@ async function keepSilent({ pick, clock, within, asker, asked, what, ask }: Talk
   await Promise.all(Array.from({ length: AT_ONCE }, askInVain));
   const seen = { tookMs: clock.now().monoMs - startMs, heard };
   const expected = { tookMs: deadlineMs ?? USUAL_MS, heard: AT_ONCE };
-  mustBe(has(seen, expected), `${what} in vain:`, seen, expected);
+  mustHave(seen, expected, `${what} in vain:`);
   const isForgotten = await within(USUAL_MS, () => asker.getStats().unanswered < AT_ONCE);
   must(isForgotten, `${what} in vain, and went on counting the requests as unanswered`);
 }

@@ -11,7 +11,7 @@ import { endOf, must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { has, mustBe } from "./events-and-statistics.ts";
+import { has, mustSatisfy } from "../harness/checks.ts";
 
 const ONE_WAY_MS = 1;
 const USUAL_MS = 20;
@@ -56,12 +56,8 @@ export function checkBatches(pick: RandomInt): Promise<string | null> {
       for (const [wrong, code] of WRONG_OPTIONS) {
         const { value, error } = await endOf(callFor(cluster.caches[0], isWrite, ["one", "two"], wrong));
         const errors = value === undefined ? [error] : [...value.values()].map((result) => result.error);
-        mustBe(
-          errors.every((each) => has(each, { code })),
-          `a call with ${JSON.stringify(wrong)} gave`,
-          errors,
-          code,
-        );
+        const isRejected = errors.every((each) => has(each, { code }));
+        mustSatisfy(isRejected, `a call with ${JSON.stringify(wrong)} gave`, errors, code);
       }
     }
   });
@@ -79,9 +75,9 @@ async function runBatch(cluster: TimedCluster, isWrite: boolean): Promise<void> 
   const results = await callFor(cache, isWrite, keys, { concurrency, deadlineMs });
   const { keys: asked, lastMs, most, tookMs } = watched();
   const [distinct, limitMs] = [[...new Set(keys)], deadlineMs ?? Infinity];
-  mustBe(has([...results.keys()], distinct), `${what} had results for`, results, distinct);
-  mustBe(new Set(asked).size === asked.length, `${what} asked for`, asked, "each key once");
-  mustBe(most === (concurrency ?? USUAL_CONCURRENCY), `${what} had under way`, most, concurrency);
+  mustSatisfy(has([...results.keys()], distinct), `${what} had results for`, results, distinct);
+  mustSatisfy(new Set(asked).size === asked.length, `${what} asked for`, asked, "each key once");
+  mustSatisfy(most === (concurrency ?? USUAL_CONCURRENCY), `${what} had under way`, most, concurrency);
   must(
     lastMs < limitMs && tookMs <= limitMs,
     `${what} began a key after ${lastMs} ms, and took ${tookMs} ms`,
@@ -93,11 +89,11 @@ async function runBatch(cluster: TimedCluster, isWrite: boolean): Promise<void> 
     const isKey = some.includes(key);
     const usual = isWrite ? (isKey ? ["stored"] : ["failed"]) : isKey ? ["hit", "miss"] : ["refused"];
     const expected = isLate ? [isWrite ? "failed" : "unavailable"] : usual;
-    mustBe(expected.includes(status), `${what} gave "${key}"`, { status, error }, expected);
+    mustSatisfy(expected.includes(status), `${what} gave "${key}"`, { status, error }, expected);
     if (status !== "stored" || keys.indexOf(key) === keys.lastIndexOf(key)) continue;
     const { value, remainingMs } = await cache.read(key);
     const isLast = value === keys.lastIndexOf(key) && remainingMs <= TTL_MS;
-    mustBe(isLast, `${what} stored`, { value, remainingMs }, keys.lastIndexOf(key));
+    mustSatisfy(isLast, `${what} stored`, { value, remainingMs }, keys.lastIndexOf(key));
   }
 }
 

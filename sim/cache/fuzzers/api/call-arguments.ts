@@ -3,11 +3,11 @@
  * copies the value when the call starts.
  */
 import type { KeyedOperations } from "../../../../src/index.ts";
-import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { has, mustBe } from "./events-and-statistics.ts";
+import { has, mustHave } from "../harness/checks.ts";
 
 const LIMITS = { keyBytesMax: 60, valueBytesMax: 40 };
 /** A namespace name is stored with two delimiter bytes. */
@@ -76,12 +76,7 @@ async function refuseAll(cluster: TimedCluster, part: KeyedOperations, right: Ar
         hasSent: part === cache && links.sent.length > sentBefore,
       };
       const expected = { isRefused: true, counted: 1, hasSent: false };
-      mustBe(
-        has(seen, expected),
-        `${way} with a wrong argument gave`,
-        { [name]: wrong, error, ...seen },
-        { code, ...expected },
-      );
+      mustHave({ ...seen, [name]: wrong, error }, expected, `${way} with a wrong argument (${code}) gave`);
     }
   }
 }
@@ -102,10 +97,7 @@ async function changeAfterwards(part: KeyedOperations): Promise<void> {
   value[0] = "changed";
   await writing;
   for (const [key, found] of await part.getMany(keys)) {
-    must(
-      has(found, { value: ["given"] }),
-      `a program changed its object after the call, and "${key}" had ${JSON.stringify(found)}`,
-    );
+    mustHave(found, { value: ["given"] }, `a program changed its object after the call, and "${key}" had`);
   }
 }
 

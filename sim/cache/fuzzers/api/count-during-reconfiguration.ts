@@ -1,9 +1,10 @@
 /** The membership changes after some nodes have counted their keys, but before the last one has. Each key must be counted once. */
 import type { Cache } from "../../../../src/index.ts";
-import { endOf, must } from "../../workload/api/api-call.ts";
+import { endOf } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 /** Enough time for all new replicas to receive their keys. */
 const MOVED_MS = 3000;
@@ -23,9 +24,6 @@ export function checkCountDuringRebalance(pick: RandomInt): Promise<string | nul
     await pass(MOVED_MS);
     gate.release(last.self);
     const { value, error } = await counting;
-    must(
-      value === keys.length,
-      `members changed during a count of ${keys.length} keys, which gave ${String(value ?? error)}`,
-    );
+    mustBe(value ?? error, keys.length, "members changed during a count of the keys, which gave");
   });
 }

@@ -1,33 +1,13 @@
 /** Checks that a node's events and its statistics agree about its operations. */
-import { isDeepStrictEqual, inspect } from "node:util";
+import { isDeepStrictEqual } from "node:util";
 import { type Cache, type CacheEvent, edgeOf } from "../../../../src/index.ts";
-import { type End, endOf, must } from "../../workload/api/api-call.ts";
+import { type End, endOf } from "../../workload/api/api-call.ts";
+import { mustSatisfy, mustBe } from "../harness/checks.ts";
 
 type Counts = Record<string, number>;
 
 export interface Account extends End<unknown> {
   readonly events: readonly CacheEvent[];
-}
-
-const textOf = (value: unknown): string => inspect(value, { breakLength: Infinity, depth: 4 });
-
-/** Like `must`, but formats the values only if the check fails. */
-export function mustBe(isRight: boolean, what: string, seen: unknown, expected: unknown): void {
-  if (!isRight) must(false, `${what} ${textOf(seen)}; expected: ${textOf(expected)}`);
-}
-
-/** Whether `seen` has all the fields of `expected`. Primitives, arrays and errors are compared as a whole. */
-export function has(seen: unknown, expected: unknown): boolean {
-  if (
-    typeof expected !== "object" ||
-    expected === null ||
-    Array.isArray(expected) ||
-    expected instanceof Error
-  ) {
-    return isDeepStrictEqual(seen, expected);
-  }
-  if (typeof seen !== "object" || seen === null) return false;
-  return Object.entries(expected).every(([name, value]) => isDeepStrictEqual(Reflect.get(seen, name), value));
 }
 
 function countsOf(cache: Cache): Counts {
@@ -71,9 +51,9 @@ export async function account(cache: Cache, what: string, call: () => Promise<un
   const [started, ended] = [starts, ends].map((edges) =>
     edges.map(({ operation }) => String(operation)).toSorted(),
   );
-  mustBe(isDeepStrictEqual(started, ended), `${what} told of`, events, "one end for each start");
+  mustSatisfy(isDeepStrictEqual(started, ended), `${what} told of`, events, "one end for each start");
   for (const name of ends.flatMap(countedAs)) expected[name] = (expected[name] ?? 0) + 1;
   const counted = countsOf(cache);
-  mustBe(isDeepStrictEqual(counted, expected), `${what} its node counted`, counted, expected);
+  mustBe(counted, expected, `${what} its node counted`);
   return { ...end, events };
 }

@@ -1,11 +1,11 @@
 /** Runs every call against every key state. The result, events, counters and stored value must match the documentation. */
-import { isDeepStrictEqual } from "node:util";
 import { type Cache, edgeOf, type Hit, type Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { account, has, mustBe } from "./events-and-statistics.ts";
+import { mustBe, has, mustSatisfy } from "../harness/checks.ts";
+import { account } from "./events-and-statistics.ts";
 import { callsOf } from "./call-effects.ts";
 import { type Call, DEFAULT_TTL_MS, PRESENT } from "./drawn-calls.ts";
 import { AGE_MS, DEAD_TAG, freshOf, type StoredKeyState, heldBy, prepare, STATES } from "./key-states.ts";
@@ -71,21 +71,21 @@ async function meet(
   const left = heldBy(caches, start !== undefined && "key" in start ? start.key : key, clock.now().wallMs);
   const same = held !== null && held.leftMs > 0 ? held : null;
   const next = call.next === undefined ? same : call.next;
-  mustBe(isDeepStrictEqual(left, next), `${what} left`, left, next);
+  mustBe(left, next, `${what} left`);
 
   const present = call.next === undefined ? version : await versionOf(next);
   const named = (reported: unknown): unknown =>
     present !== null && has(reported, { version: present })
       ? { ...(reported as object), version: PRESENT }
       : reported;
-  mustBe(has(error ?? named(value), call.result), `${what} ended with`, error ?? value, call.result);
+  mustSatisfy(has(error ?? named(value), call.result), `${what} ended with`, error ?? value, call.result);
   const starts = { type: `cache.${call.kind}.started`, ...call.starts };
   const ends = { type: `cache.${call.kind}.completed`, ...call.ends };
-  mustBe(has(start, starts) && has(named(end), ends), `${what} told of`, [start, end], [starts, ends]);
+  mustSatisfy(has(start, starts) && has(named(end), ends), `${what} told of`, [start, end], [starts, ends]);
 
   if (has(value, { status: "hit" })) {
     const { source } = value as Hit<unknown>;
-    mustBe(has(end, { source }), `${what} told of`, end, { source });
+    mustSatisfy(has(end, { source }), `${what} told of`, end, { source });
   }
 
   if (part === cache) return;
@@ -93,5 +93,5 @@ async function meet(
     (name) => after[name] !== before[name],
   );
   const counted = call.kind !== "get" ? "writes" : freshOf(held) === null ? "misses" : "hits";
-  mustBe(grown.join() === counted, `${what} its namespace counted`, grown, counted);
+  mustSatisfy(grown.join() === counted, `${what} its namespace counted`, grown, counted);
 }

@@ -2,7 +2,7 @@
 import { type CacheOptions, policyNamed } from "../../../../src/index.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { has, mustBe } from "./events-and-statistics.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const OF_READS = [
   "linearizable",
@@ -29,11 +29,9 @@ export async function checkNodeGuarantees(pick: RandomInt): Promise<string | nul
       const expected = policyNamed(policy)
         ?.promises.filter((promise) => !lost.has(promise))
         .toSorted();
-      const problem = await inTimedCluster(
-        pick,
-        { policy, nodes: ["a"], eviction, nearCopies },
-        async ({ caches: [{ promises }] }) =>
-          mustBe(has(promises.toSorted(), expected), "a node promised", promises, expected),
+      const options = { policy, nodes: ["a"], eviction, nearCopies };
+      const problem = await inTimedCluster(pick, options, async ({ caches: [{ promises }] }) =>
+        mustBe(promises.toSorted(), expected, "a node promised"),
       );
       if (problem !== null) return problem;
     }

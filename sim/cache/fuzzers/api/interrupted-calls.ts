@@ -2,7 +2,8 @@
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { account, has, mustBe } from "./events-and-statistics.ts";
+import { has, mustHave, mustSatisfy } from "../harness/checks.ts";
+import { account } from "./events-and-statistics.ts";
 import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 
 const PAUSES = 4;
@@ -64,12 +65,7 @@ async function stop(
   const counted = refusals();
   for (const late of [run, async () => part.peek(key)]) {
     const end = await endOf(late());
-    mustBe(
-      has(end.error, { code: "stopped" }),
-      `${what} or a peek on a stopped node ended with`,
-      end,
-      "stopped",
-    );
+    mustHave(end.error, { code: "stopped" }, `${what} or a peek on a stopped node ended with`);
   }
-  mustBe(refusals() === counted + 2, "a stopped node counted its refusals as", refusals() - counted, 2);
+  mustSatisfy(refusals() === counted + 2, "a stopped node counted its refusals as", refusals() - counted, 2);
 }

@@ -1,8 +1,8 @@
 /** Cuts the network at each step of a call. The call must end by its deadline, and its error and events must show how far it got. */
-import { isDeepStrictEqual } from "node:util";
 import { IndeterminateError, UnavailableError } from "../../../../src/index.ts";
 import type { RandomInt } from "../harness/random.ts";
-import { type Account, account, has, mustBe } from "./events-and-statistics.ts";
+import { mustSatisfy, has, mustBe } from "../harness/checks.ts";
+import { type Account, account } from "./events-and-statistics.ts";
 import { failureOf, ONE_WAY_MS, type Trial, withTrials } from "./trials.ts";
 
 const CALLS = 4;
@@ -34,10 +34,11 @@ async function cutOff(trial: Trial, afterMs: number): Promise<boolean> {
   const end = await account(cache, what, trial.run);
   const [error, tookMs] = [failureOf(end), passedMs()];
   const hasFailed = error instanceof UnavailableError || error instanceof IndeterminateError;
-  mustBe(hasFailed ? tookMs === deadlineMs : tookMs <= deadlineMs, `${what} took`, tookMs, deadlineMs);
+  mustSatisfy(hasFailed ? tookMs === deadlineMs : tookMs <= deadlineMs, `${what} took`, tookMs, deadlineMs);
   if (!hasFailed) return false;
   // Check the error count only for calls without tags. A call with tags is several operations, and may fail between two of them.
-  if (tags.length === 0) mustBe(errors() === before + 1, `${what} counted errors:`, errors() - before, 1);
+  if (tags.length === 0)
+    mustSatisfy(errors() === before + 1, `${what} counted errors:`, errors() - before, 1);
   if (deadlineMs > afterMs + TRIP_MS) requireBlame(trial, what, error, end);
   return true;
 }
@@ -53,18 +54,13 @@ function requireBlame(
   const { answers } = error;
   const reported = answers && { ...answers, silent: answers.silent.toSorted() };
   const expected = { needed: 2, answered: [cache.self], silent };
-  mustBe(has(reported, expected), `${what} its error said`, error, expected);
+  mustSatisfy(has(reported, expected), `${what} its error said`, error, expected);
   const type = error instanceof IndeterminateError ? "cache.replication.failure" : "cache.node.error";
   const blamed = events.flatMap((event) => (event.type === type ? [event.nodeId] : []));
-  mustBe(
-    isDeepStrictEqual([...new Set(blamed)].toSorted(), silent),
-    `${what} told of`,
-    events,
-    `${type} of ${silent.join()}`,
-  );
+  mustBe([...new Set(blamed)].toSorted(), silent, `${what} its ${type} events named`);
   if (!error.message.includes(key)) return;
   const said = answers?.replicas.find(({ node }) => node === cache.self)?.said;
   // The local replica may report "stored" even for a call that changes nothing, because a read may write its value back.
   const right = error instanceof IndeterminateError || said === "stored" ? "stored" : { version };
-  mustBe(isDeepStrictEqual(said, right), `${what} its error had the node itself say`, said, right);
+  mustBe(said, right, `${what} its error had the node itself say`);
 }

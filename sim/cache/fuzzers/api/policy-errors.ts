@@ -3,7 +3,8 @@ import { type Policy, type PolicyNode, policyNamed } from "../../../../src/index
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { account, has, mustBe } from "./events-and-statistics.ts";
+import { mustSatisfy, has } from "../harness/checks.ts";
+import { account } from "./events-and-statistics.ts";
 import { callsOf } from "./call-effects.ts";
 import { plain } from "./key-states.ts";
 
@@ -61,12 +62,12 @@ export function checkPolicyExceptions(pick: RandomInt): Promise<string | null> {
       // A write with tags starts with a read. The injected error already occurs in that read, so nothing is written.
       const isWritten = fault.when === "after" && call.next !== undefined && !call.next?.tags.length;
       const expected = { code: isWritten ? "indeterminate" : "policy-failed", cause: fault.thrown };
-      mustBe(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);
+      mustSatisfy(has(failure, expected), `${what} the call ended with`, failure ?? value, expected);
       const reported = [
         cache.getStats().policyErrors,
         cache.getAuditLog({ type: "cache.policy.error" }).length,
       ];
-      mustBe(has(reported, [number, number]), `${what} its node counted and logged`, reported, number);
+      mustSatisfy(has(reported, [number, number]), `${what} its node counted and logged`, reported, number);
     }
   });
 }

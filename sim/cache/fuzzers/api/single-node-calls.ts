@@ -5,7 +5,7 @@ import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { KEY, keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { has, mustBe } from "./events-and-statistics.ts";
+import { mustSatisfy, has, mustBe } from "../harness/checks.ts";
 import { AGE_MS, DEAD_TAG, freshOf, prepare, STATES } from "./key-states.ts";
 
 const ALONE = { policy: "paxos", nodes: ["a"], timing: QUIET };
@@ -70,13 +70,18 @@ export function checkPeeks(pick: RandomInt): Promise<string | null> {
         const counted = part.getStats().hits - before;
         const found = await part.lookup(key);
         const isPlain = part === cache && freshOf(held)?.staleMs === 0 && held?.tags.length === 0;
-        mustBe(seen === undefined ? !isPlain : has(seen, found), `a peek met ${key}, and gave`, seen, found);
+        mustSatisfy(
+          seen === undefined ? !isPlain : has(seen, found),
+          `a peek met ${key}, and gave`,
+          seen,
+          found,
+        );
         must(counted === (seen === undefined ? 0 : 1), `a peek met ${key}, and counted ${counted} hits`);
       }
     }
     const hidden = [...cache.getStateSnapshot().records.keys()].filter((key) => !(key in STATES));
     for (const key of hidden)
-      mustBe(refusalOf(cache, key) === "invalid-key", "a peek took", key, "invalid-key");
+      mustSatisfy(refusalOf(cache, key) === "invalid-key", "a peek took", key, "invalid-key");
     await cache.stop();
     must(refusalOf(cache, "a value") === "stopped", "a stopped node answered a peek");
   });
@@ -111,10 +116,7 @@ export function checkEventLoopYielding(pick: RandomInt): Promise<string | null> 
       for (let reads = 0; reads < 6; reads++) {
         const found = await cache.get(KEY);
         const leftMs = endMs - clock.now().monoMs;
-        must(
-          found === (leftMs > 0 ? round : undefined),
-          `a read gave ${String(found)} of a value with ${leftMs} ms left`,
-        );
+        mustBe(found, leftMs > 0 ? round : undefined, `a read of a value with ${leftMs} ms left gave`);
       }
     }
   });

@@ -4,7 +4,7 @@ import { type End, API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { has } from "./events-and-statistics.ts";
+import { has } from "../harness/checks.ts";
 import { callsOf } from "./call-effects.ts";
 import type { Call } from "./drawn-calls.ts";
 import { DEAD_TAG, LIVE_TAG, plain } from "./key-states.ts";

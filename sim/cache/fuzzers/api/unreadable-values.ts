@@ -5,6 +5,7 @@ import { load } from "../../workload/api/load-methods.ts";
 import { KEY } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustFailWith } from "../harness/checks.ts";
 
 const serializer = {
   stringify: String,
@@ -39,10 +40,7 @@ export function checkUnreadableValue(pick: RandomInt): Promise<string | null> {
     await oneOf(pick, parts).set(KEY, "old");
     for (const [name, call] of Object.entries({ ...READS, ...(policy === "paxos" && CHANGES) })) {
       const error = await call(oneOf(pick, parts));
-      must(
-        error instanceof UnreadableValueError,
-        `${name} of an unreadable value ended with ${String(error)}`,
-      );
+      mustFailWith(error, UnreadableValueError, `${name} of an unreadable value`);
     }
     const options = { waitForOthersMs: pick(2) * 1000 };
     const { value, error } = await endOf(load(pick(6), oneOf(pick, parts), KEY, () => "new", options));

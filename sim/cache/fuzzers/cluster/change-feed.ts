@@ -1,8 +1,9 @@
 /** Checks the notifications of `followChanges` against a known sequence of writes. */
 import type { KeyChange } from "../../../../src/index.ts";
-import { type FuzzCall, must } from "../../workload/api/api-call.ts";
+import type { FuzzCall } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const KEYS = keysOf(6);
 const NOTIFICATION_MS = 20;
@@ -29,17 +30,11 @@ export async function followQuietly(fuzzCall: FuzzCall): Promise<void> {
     }
     await pass(NOTIFICATION_MS);
     const keys = heard.map((change) => change?.key ?? "everything");
-    must(
-      keys.toSorted().join() === KEYS.join(),
-      `${KEYS.join()} had changed, and a program that follows changes was told of ${keys.join()}`,
-    );
+    mustBe(keys.toSorted(), KEYS, "a program that follows changes was told of");
     heard.length = 0;
     network.leave("c");
     await pass(GONE_MS);
     end();
-    must(
-      heard.length === 1 && heard[0] === null,
-      `within ${GONE_MS} ms after a node was gone, a program was told ${heard.length} times that everything may have changed`,
-    );
+    mustBe(heard, [null], `within ${GONE_MS} ms after a node was gone, a program was told of`);
   });
 }

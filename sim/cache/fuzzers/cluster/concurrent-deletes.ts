@@ -11,6 +11,7 @@ import { load } from "../../workload/api/load-methods.ts";
 import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const REPLICAS = [1, 3] as const;
 const DELAY_MS = 20;
@@ -101,17 +102,11 @@ export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
       const { keys: listed } = await cache.listKeys({ namespace: API_NAMESPACE });
       const count = await cache.countKeys({ namespace: API_NAMESPACE });
       seen.push(keys.toSorted().join(), listed.toSorted().join());
-      must(
-        count === keys.length,
-        `after a namespace was cleared, ${cache.self} counted ${count} of ${keys.join()}`,
-      );
+      mustBe(count, keys.length, `after a clear, ${cache.self} found ${keys.join()}, and counted`);
     }
     const [first = ""] = seen;
     const wrong = seen.find((keys) => keys !== first);
-    must(
-      wrong === undefined,
-      `after a namespace was cleared, one node found ${first}, and another one ${wrong}`,
-    );
+    mustBe(wrong, undefined, `after a namespace was cleared, one node found ${first}, and another one`);
     must(!first.includes("before"), "what was there before a namespace was cleared was found after that");
     must(first.includes("after"), "what was written after a namespace had been cleared was not found");
   });

@@ -17,6 +17,7 @@ import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { mustFailWith } from "../harness/checks.ts";
 
 /** The node's default deadline. */
 const USUAL_MS = 60;
@@ -76,10 +77,7 @@ export async function askTheDying(fuzzCall: FuzzCall): Promise<void> {
     });
     if (!isAsked) network.leave("b");
     const { error } = await endOf(cache.ask("b", "anything", null));
-    must(
-      error instanceof UnavailableError,
-      `a question to a node that was killed ended with ${String(error)}`,
-    );
+    mustFailWith(error, UnavailableError, "a question to a node that was killed");
   });
 }
 

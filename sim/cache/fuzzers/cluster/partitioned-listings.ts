@@ -1,17 +1,11 @@
 /** Lists several pages of keys while links are cut. A listing must be complete or fail. */
 import { UnavailableError } from "../../../../src/index.ts";
-import {
-  type FuzzCall,
-  choiceOf,
-  createPick,
-  endOf,
-  API_NAMESPACE,
-  must,
-} from "../../workload/api/api-call.ts";
+import { type FuzzCall, choiceOf, createPick, endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const KEYS = keysOf(12);
 const REPLICAS = [1, 1, 3] as const;
@@ -58,10 +52,7 @@ export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
       // Between pages, run a listing from another node. It must not disturb this one, although nodes do not track who is listing.
       await other.listKeys({ namespace: "others" });
     }
-    must(
-      listed.toSorted().join() === KEYS.toSorted().join(),
-      `of ${KEYS.length} keys that nobody changed, ${listed.length} were listed while links were cut: ${listed.join()}`,
-    );
+    mustBe(listed.toSorted(), KEYS.toSorted(), "nobody changed the keys, and a listing with cut links had");
   });
 }
 /** Runs the call during a partition. Returns null if it failed because a required node was unreachable. */

@@ -4,7 +4,8 @@ import { type Cache, type KeyedOperations, NotSupportedError } from "../../../..
 import { type FuzzCall, createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
-import { TTL_MS } from "../harness/settings.ts";
+import { TTL_MS, without } from "../harness/settings.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const SHORT_MS = 20;
 const NEEDED_MS = 200;
@@ -71,14 +72,8 @@ async function useCalmly({ clock }: FuzzCall, parts: readonly KeyedOperations[])
   await part.getOrLoad("key", () => part.delete("key").then(() => "loaded"));
   found["was deleted while it was loaded"] = await readAll();
   if (!endWatch()) return;
-  must(
-    values.every((value) => value === "long"),
-    `naive found ${JSON.stringify(values)} after a set`,
-  );
+  mustBe(without(values, "long"), [], "after a set, naive also found");
   for (const [why, all] of Object.entries(found)) {
-    must(
-      all.every((value) => value === undefined),
-      `naive found a value that ${why}`,
-    );
+    mustBe(without(all, undefined), [], `in place of a value that ${why}, naive found`);
   }
 }

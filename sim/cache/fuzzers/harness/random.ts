@@ -5,6 +5,11 @@ export function oneOf<Choice>(pick: RandomInt, choices: readonly Choice[]): Choi
   return choices[pick(choices.length)] as Choice;
 }
 
+/** Returns a random subset, in which each item appears with a probability of one half. */
+export function someOf<Item>(pick: RandomInt, items: readonly Item[]): Item[] {
+  return items.filter(() => pick(2) === 0);
+}
+
 export function shuffled<Item>(pick: RandomInt, items: readonly Item[]): Item[] {
   const left = [...items];
   return items.flatMap(() => left.splice(pick(left.length), 1));

@@ -24,3 +24,26 @@ export async function runStories(
   }
   return null;
 }
+
+/** Runs a synchronous scenario repeatedly. Returns the first failure that it returns or throws, or null. */
+export function playTimes(times: number, story: (number: number) => string | null | void): string | null {
+  try {
+    for (let number = 0; number < times; number++) {
+      const problem = story(number);
+      if (typeof problem === "string") return problem;
+    }
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}
+
+/** Runs an asynchronous test `times` times in sequence. Returns a description of the first failure, or null. */
+export async function playInTurn(times: number, story: () => Promise<void>): Promise<string | null> {
+  try {
+    for (let time = 0; time < times; time++) await story();
+    return null;
+  } catch (error) {
+    return problemOf(error);
+  }
+}

@@ -8,9 +8,10 @@ import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { LOADS, OTHER_WRITES, type PartCall, READS, storesOf } from "./namespace-calls.ts";
 import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
-import { growthOf, mustBeSame } from "./same.ts";
+import { growthOf } from "./counter-growth.ts";
 
 const ONE_WAY_MS = 5;
 const USUAL_MS = 60;
@@ -53,7 +54,7 @@ export function checkPerCallerDeadlines(pick: RandomInt): Promise<string | null>
       );
       const wanted: Record<string, number> = {};
       for (const name of counted) wanted[name] = (wanted[name] ?? 0) + 1;
-      mustBeSame(growthOf(before, countsOf(part)), growthOf({}, wanted), `${what}, and it counted`);
+      mustEqual(growthOf(before, countsOf(part)), growthOf({}, wanted), `${what}, and it counted`);
       await tryCalls(scene, calls.filter(hasSteps));
     }
   });

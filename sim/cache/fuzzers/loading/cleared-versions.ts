@@ -1,12 +1,12 @@
 /** A namespace must keep the cache's guarantees about versions, values, key lengths and rejected calls after any number of clears. */
 import { type Cache, InvalidArgumentError, type Namespace } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
-import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
+import { KEY, TTL_MS, QUIET, without } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustEqual, mustFailWith, mustBe } from "../harness/checks.ts";
 import { LOADS, OTHER_WRITES, READS, storesOf } from "./namespace-calls.ts";
 import { namespaceOf } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 const KEY_BYTES_MAX = 160;
 const NAME_LENGTH_MAX = 128;
@@ -62,11 +62,11 @@ async function swapVersions(
       policy === "paxos" ? await any().updateEntry(KEY, (entry) => ({ result: entry })) : { version },
   };
   for (const [name, result = {}] of Object.entries(reported)) {
-    mustBeSame("version" in result ? result.version : null, version, `${what} ${name} told the version`);
+    mustEqual("version" in result ? result.version : null, version, `${what} ${name} told the version`);
   }
   for (const old of earlier) {
     const { isSet, version: there } = await any().compareAndSet(KEY, old, 2, TTL_MS);
-    mustBeSame([isSet, there], [false, version], `${what} a compareAndSet with ${old} from before gave`);
+    mustEqual([isSet, there], [false, version], `${what} a compareAndSet with ${old} from before gave`);
   }
   const next = await any().compareAndSet(KEY, version, 3, TTL_MS);
   must(next.isSet, `${what} a compareAndSet with the present version changed nothing`);
@@ -85,7 +85,7 @@ async function keepValues(part: Namespace, what: string): Promise<void> {
   await writing;
   for (const key of ["set", "setMany", "compareAndSet"]) {
     const found = await part.read(key);
-    mustBeSame([found.value, found.remainingMs], [["given"], TTL_MS], `${what} ${key} left`);
+    mustEqual([found.value, found.remainingMs], [["given"], TTL_MS], `${what} ${key} left`);
   }
 }
 
@@ -100,16 +100,10 @@ async function refuseKeys(
   const before = cache.getStats().failuresByKind["invalid-key"] ?? 0;
   for (const [name, call] of calls) {
     const { error } = await endOf(call(part, `${longest}k`));
-    must(
-      error instanceof InvalidArgumentError,
-      `${what} ${name} of too long a key ended with ${String(error)}`,
-    );
+    mustFailWith(error, InvalidArgumentError, `${what} ${name} of too long a key`);
   }
   const refusals = (cache.getStats().failuresByKind["invalid-key"] ?? 0) - before;
-  mustBeSame(refusals, calls.length, `${what} the node counted as refused`);
-  must(
-    Object.values(part.getStats()).every((count) => count === 0),
-    `${what} refused calls counted as ${JSON.stringify(part.getStats())}`,
-  );
+  mustEqual(refusals, calls.length, `${what} the node counted as refused`);
+  mustBe(without(Object.values(part.getStats()), 0), [], `${what} refused calls left counters at`);
   await oneOf(pick, calls)[1](part, longest);
 }

@@ -1,8 +1,9 @@
 /** Two nodes clear a namespace concurrently, and one writes to it between the clears. Afterwards, both must see the same values. */
-import { API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 export function checkConcurrentClears(pick: RandomInt): Promise<string | null> {
   const options = { policy: oneOf(pick, [...SAFE_POLICIES, "abd", "abd"]) };
@@ -21,10 +22,7 @@ export function checkConcurrentClears(pick: RandomInt): Promise<string | null> {
       const [writer, reader] = pick(2) === 0 ? [used, other] : [other, used];
       await writer.set(KEY, value, TTL_MS);
       const found = await reader.get(KEY);
-      must(
-        found === value,
-        `two nodes had cleared a namespace together. One wrote ${value}, the other read ${String(found)}`,
-      );
+      mustBe(found, value, "two nodes had cleared a namespace together. One wrote, and the other read");
     }
   });
 }

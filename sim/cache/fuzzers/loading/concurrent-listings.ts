@@ -7,9 +7,9 @@ import { must } from "../../workload/api/api-call.ts";
 import { FIVE, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import type { Place } from "./places.ts";
 import { isLive, populate } from "./population.ts";
-import { mustBeSame } from "./same.ts";
 
 const COUNT_MAX = 10_000;
 const STEPS = 24;
@@ -53,7 +53,7 @@ async function requireAll(cache: Cache, present: Present, what: string): Promise
       cache.countKeys({ namespace }),
     ]);
     const wanted = [keys.toSorted(), keys.length];
-    mustBeSame([listed.toSorted(), count], wanted, `${what}, and the keys and the count of ${text} were`);
+    mustEqual([listed.toSorted(), count], wanted, `${what}, and the keys and the count of ${text} were`);
   });
   await Promise.all(requirements);
 }

@@ -7,8 +7,8 @@ import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { type Inhabitant, isLive, LIVE_TAGS, populate, type Population } from "./population.ts";
-import { mustBeSame } from "./same.ts";
 
 const FILE = "/values";
 
@@ -23,10 +23,10 @@ export function checkExportAndImport(pick: RandomInt): Promise<string | null> {
     const { caches, clock, pass } = cluster;
     const population = await populate(cluster, 7);
     const exported = population.inhabitants.filter((each) => isLive(each) || each.fate === "stale");
-    mustBeSame(await oneOf(pick, caches).exportTo(FILE), { values: exported.length }, "an export gave");
+    mustEqual(await oneOf(pick, caches).exportTo(FILE), { values: exported.length }, "an export gave");
     await pass(1 + pick(100));
     const again = await oneOf(pick, caches).importFrom(FILE);
-    mustBeSame(
+    mustEqual(
       [again.stored, again.skipped],
       [0, exported.length],
       "a cluster imported its own export, and stored and skipped",
@@ -59,10 +59,10 @@ async function importInto({ pick, clock }: TimedCluster, next: Cache, population
     failed: 0,
     error: null,
   };
-  mustBeSame(await next.importFrom(FILE), counts, `${what} an import gave`);
+  mustEqual(await next.importFrom(FILE), counts, `${what} an import gave`);
   for (const { place, key, freshUntilMs } of stored.filter(isLive)) {
     const leftMs = freshUntilMs - clock.now().monoMs;
-    mustBeSame(await place.at(next).remainingMs(key), leftMs, `${what} the time of an imported value was`);
+    mustEqual(await place.at(next).remainingMs(key), leftMs, `${what} the time of an imported value was`);
   }
   await requireHeld(next, inhabitants, held, `${what} after an import`);
   const later = oneOf(pick, LIVE_TAGS);
@@ -84,6 +84,6 @@ async function requireHeld(
       .lookupOrLoad(each.key, () => Promise.reject(new Error("down")))
       .catch(() => null);
     const seen = found === null || found.status === "negative" ? found?.status : [found.status, found.value];
-    mustBeSame(seen, held.get(each), `${what} ${each.value} (${each.fate}) was`);
+    mustEqual(seen, held.get(each), `${what} ${each.value} (${each.fate}) was`);
   }
 }

@@ -5,12 +5,12 @@
 import { type Cache, type Imported, UnavailableError } from "../../../../src/index.ts";
 import { must, entriesOf } from "../../workload/api/api-call.ts";
 import { hasRecord, named } from "../harness/node-states.ts";
-import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
+import { KEY, keysOf, TTL_MS, QUIET, without } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
+import { mustEqual, mustBe } from "../harness/checks.ts";
 import { GUEST, WITH_GUEST } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 const FILE = "/values";
 const KEYS = keysOf(5);
@@ -57,7 +57,7 @@ async function importIntoTwin({ pass, alone }: Scene): Promise<void> {
     await begin(next);
     const what =
       "a cache deleted a namespace and a tag after another one had exported them, and an import gave";
-    mustBeSame(countsOf(await next.importFrom(FILE)), { stored: 0, skipped: 2, failed: 0 }, what);
+    mustEqual(countsOf(await next.importFrom(FILE)), { stored: 0, skipped: 2, failed: 0 }, what);
   });
 }
 
@@ -66,7 +66,7 @@ async function importCutOff({ caches, network }: Scene): Promise<void> {
   const imported = await named(caches, GUEST).importFrom(FILE);
   network.heal();
   const what = "a node reached no owner, and its import gave";
-  mustBeSame(countsOf(imported), { stored: 0, skipped: 0, failed: KEYS.length + 1 }, what);
+  mustEqual(countsOf(imported), { stored: 0, skipped: 0, failed: KEYS.length + 1 }, what);
   must(imported.error instanceof UnavailableError, `${what} the error ${String(imported.error)}`);
 }
 
@@ -76,12 +76,9 @@ async function importBesideWrites({ pick, caches, pass }: Scene): Promise<void> 
   const writes = KEYS.map((key) => pass(pick(4)).then(() => caches[0].set(key, "new", TTL_MS)));
   const [{ stored, skipped }] = await Promise.all([oneOf(pick, caches).importFrom(FILE), ...writes]);
   const what = "a node imported keys while another one wrote them, and";
-  mustBeSame(stored + skipped, KEYS.length + 1, `${what} it stored or skipped`);
-  mustBeSame(
-    await Promise.all(KEYS.map((key) => caches[0].get(key))),
-    KEYS.map(() => "new"),
-    `${what} they had`,
-  );
+  mustEqual(stored + skipped, KEYS.length + 1, `${what} it stored or skipped`);
+  const found = await Promise.all(KEYS.map((key) => caches[0].get(key)));
+  mustBe(without(found, "new"), [], `${what} some of them had`);
 }
 
 async function importAfterForgetting({ pick, policy, caches, within }: Scene): Promise<void> {
@@ -90,7 +87,7 @@ async function importAfterForgetting({ pick, policy, caches, within }: Scene): P
   const node = policy === "async-primary" || pick(3) === 0 ? oneOf(pick, WITH_GUEST.members) : GUEST;
   const { stored, error } = await named(caches, node).importFrom(FILE);
   const what = `the owners had time to forget a deletion, and an import on ${node} gave the count and error`;
-  mustBeSame([stored, error?.code], [0, "deletes-forgotten"], what);
+  mustEqual([stored, error?.code], [0, "deletes-forgotten"], what);
 }
 
 /** Concurrent exports to the same file must leave one complete export. */

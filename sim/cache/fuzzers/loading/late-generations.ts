@@ -11,6 +11,7 @@ import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import type { Connect } from "../harness/test-cluster.ts";
 import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const KEY = "value";
 const DELAYS_MS = [0, 0, 10, 40, 40];
@@ -80,10 +81,7 @@ export function checkSlowExport(pick: RandomInt): Promise<string | null> {
       await alone.importFrom("/values");
       const leftMs = await (name === null ? alone : alone.namespace(name)).remainingMs(KEY);
       const trueMs = endMs - clock.now().monoMs;
-      must(
-        leftMs === trueMs,
-        `a value had ${trueMs} ms left, and after an export and an import ${leftMs} ms`,
-      );
+      mustBe(leftMs, trueMs, "after an export and an import, the remaining TTL of a value was");
     });
   });
 }

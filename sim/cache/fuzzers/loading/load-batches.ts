@@ -9,8 +9,8 @@ import { named } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { drawPlace, GUEST, type Place, WITH_GUEST } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 const USUAL_CONCURRENCY = 16;
 const LOADER_MS = 7;
@@ -77,8 +77,8 @@ async function keepLimits(scene: Scene, name: string, call: ManyCall): Promise<v
   const what = `${name} in ${place.text} had ${JSON.stringify(options)}, and`;
   must(clock.now().monoMs <= endMs + 1, `${what} ended ${clock.now().monoMs - endMs} ms late`);
   must(Math.max(...seen.startsMs) < endMs, `${what} began with a key when its time was over`);
-  mustBeSame([...results.keys()], keys, `${what} gave results for`);
-  mustBeSame(seen.runningMax, concurrency, `${what} the number of keys at a time was`);
+  mustEqual([...results.keys()], keys, `${what} gave results for`);
+  mustEqual(seen.runningMax, concurrency, `${what} the number of keys at a time was`);
 }
 
 async function loadInBatches(scene: Scene): Promise<void> {
@@ -97,10 +97,10 @@ async function loadInBatches(scene: Scene): Promise<void> {
   const what = `getOrLoadMany in ${place.text} had a loadMs of ${loadMs}, and`;
   for (const [key, result] of results) {
     const wanted = known.includes(key) ? [present.includes(key) ? "hit" : "loaded", key] : ["negative"];
-    mustBeSame([result.status, ...("value" in result ? [result.value] : [])], wanted, `${what} gave`);
+    mustEqual([result.status, ...("value" in result ? [result.value] : [])], wanted, `${what} gave`);
   }
   const missing = keys.filter((key) => !present.includes(key));
-  mustBeSame(batches.flatMap((batch) => batch.keys).toSorted(), missing, `${what} asked its loader for`);
+  mustEqual(batches.flatMap((batch) => batch.keys).toSorted(), missing, `${what} asked its loader for`);
   for (const batch of batches) {
     const waitedMs = batch.atMs - Math.min(...batch.keys.map((key) => missedMs.get(key) ?? Infinity));
     const isRight =

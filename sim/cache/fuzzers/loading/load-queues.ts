@@ -6,6 +6,7 @@ import { FIVE, KEY, NO_REPAIR } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBeAtMost, mustHave } from "../harness/checks.ts";
 
 const TRIP_MS = 2;
 /** The next load must start within this time after the previous one ends. This is much shorter than the retry delay. */
@@ -81,10 +82,7 @@ export function checkLoadQueueCosts(pick: RandomInt): Promise<string | null> {
     await tripsOf(0, false);
     for (const isHit of [false, true]) {
       const more = (await tripsOf(ONCE.waitForOthersMs, isHit)) - (await tripsOf(0, isHit));
-      must(
-        more <= (isHit ? 0 : 2),
-        `a ${isHit ? "hit" : "load"} took ${more} more round trips with waitForOthersMs`,
-      );
+      mustBeAtMost(more, isHit ? 0 : 2, `the extra round trips of a waiting ${isHit ? "hit" : "load"} were`);
     }
     await cache.getOrLoad("stale", () => 0, { ttlMs: 1, staleMs: LONG_MS });
     await pass(HANDOVER_MS);
@@ -93,9 +91,6 @@ export function checkLoadQueueCosts(pick: RandomInt): Promise<string | null> {
     const values = await Promise.all(caches.map((each) => load(way, each, "stale", refresh, ONCE)));
     await pass(4 * HANDOVER_MS);
     const found = `${values.join()},${String(await cache.get("stale"))}`;
-    must(
-      calls === 1 && found === "0,0,0,1",
-      `nodes refreshed a stale 0 with ${calls} loads, and found ${found}`,
-    );
+    mustHave({ calls, found }, { calls: 1, found: "0,0,0,1" }, "nodes refreshed a stale 0 with");
   });
 }

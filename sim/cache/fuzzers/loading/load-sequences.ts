@@ -7,10 +7,10 @@ import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { DEFAULT_TTL_MS, drawLoad, statusOf, TAGS } from "./drawn-loads.ts";
 import { type KeyModel, STALE_PAUSE_MS, tryLoad } from "./load-step.ts";
 import { drawPlace, namespaceOf, NO_NAMESPACE, type Place } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 /** The number of step sequences to run, each on a single key. */
 const RUNS = 6;
@@ -110,9 +110,9 @@ async function look(
   const [part, nowMs] = [place.at(oneOf(pick, caches)), clock.now().monoMs];
   const [status, found] = [statusOf(kept, nowMs), await part.lookup(key)];
   const what = `${place.text} had to hold ${JSON.stringify(kept)} at ${nowMs}, and`;
-  mustBeSame(found.status, status === "stale" ? "miss" : status, `${what} a lookup was a`);
+  mustEqual(found.status, status === "stale" ? "miss" : status, `${what} a lookup was a`);
   if (found.status !== "hit" || kept === undefined) return;
-  mustBeSame(found.value, kept.value, `${what} a lookup found`);
+  mustEqual(found.value, kept.value, `${what} a lookup found`);
   if (hasVersions)
-    mustBeSame(await part.remainingMs(key), kept.freshUntilMs - nowMs, `${what} remainingMs gave`);
+    mustEqual(await part.remainingMs(key), kept.freshUntilMs - nowMs, `${what} remainingMs gave`);
 }

@@ -2,9 +2,9 @@
 import { type Cache, LoadError } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { TimedCluster } from "../harness/timed-cluster.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { type DrawnLoad, type Kept, keptOf, LOAD_MS, type Status, statusOf } from "./drawn-loads.ts";
 import type { Place } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 import { type WatchedLoad, watchLoad } from "./watched-load.ts";
 
 export const STALE_PAUSE_MS = 1000;
@@ -49,7 +49,7 @@ export async function tryLoad(cluster: TimedCluster, step: LoadStep): Promise<vo
   const seen = await watchLoad(cluster, { cache, place, key, drawn, pauseMs, meanwhile });
 
   const loads = (status === "miss" || status === "stale") && !isPaused;
-  mustBeSame(seen.asked, loads ? [key] : [], `${what} its loader was asked for`);
+  mustEqual(seen.asked, loads ? [key] : [], `${what} its loader was asked for`);
   requireTraces(seen, status, loads ? drawn : null, what);
   if (status !== "miss") requireResult(seen, status, kept?.value, what);
   else if (isPaused) requireFailure(seen, failed.thrown, what);
@@ -68,7 +68,7 @@ export async function tryLoad(cluster: TimedCluster, step: LoadStep): Promise<vo
   model.kept = keptOf(drawn, startMs);
   // `isStored` is unspecified for a load that only removes a stale value.
   if (status === "miss" || drawn.freshMs > 0) {
-    mustBeSame(seen.isStored, drawn.freshMs > 0, `${what} isStored was`);
+    mustEqual(seen.isStored, drawn.freshMs > 0, `${what} isStored was`);
   }
 }
 
@@ -87,17 +87,17 @@ function requireTraces(seen: WatchedLoad, status: Status, load: DrawnLoad | null
     events.push("started", "load-failed");
     counted.push("loadErrors", "load-failed");
   }
-  mustBeSame(seen.events, events, `${what} the events were`);
-  mustBeSame(seen.counted, counted.toSorted(), `${what} the node counted`);
+  mustEqual(seen.events, events, `${what} the events were`);
+  mustEqual(seen.counted, counted.toSorted(), `${what} the node counted`);
   const waitedMs = load !== null && status === "miss" ? loadMsOf(load) : 0;
-  mustBeSame(seen.tookMs, waitedMs, `${what} its milliseconds were`);
+  mustEqual(seen.tookMs, waitedMs, `${what} its milliseconds were`);
 }
 
 function requireResult(seen: WatchedLoad, status: string, value: unknown, what: string): void {
   const { value: result, error, isStored } = seen;
-  mustBeSame(result?.status ?? String(error), status, `${what} it ended with`);
-  mustBeSame(result?.status === "negative" ? undefined : result?.value, value, `${what} it gave`);
-  if (result?.status === "loaded") mustBeSame(isStored, result.isStored, `${what} its event had isStored`);
+  mustEqual(result?.status ?? String(error), status, `${what} it ended with`);
+  mustEqual(result?.status === "negative" ? undefined : result?.value, value, `${what} it gave`);
+  if (result?.status === "loaded") mustEqual(isStored, result.isStored, `${what} its event had isStored`);
 }
 
 function requireFailure({ value, error }: WatchedLoad, thrown: Error | null, what: string): void {

@@ -6,8 +6,8 @@ import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustEqual, mustBeAtMost } from "../harness/checks.ts";
 import { drawPlace, GUEST, type Place, WITH_GUEST } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 const RETRY_MS = 400;
 const TIMING = { ...QUIET, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
@@ -94,9 +94,9 @@ async function findValue({ pick, caches, pass, place }: Scene, fate: Fate): Prom
   ]);
   const { value, version } = await next.read(key);
   const what = `a node waited for a value that was ${fate}, and`;
-  mustBeSame(value, fate === "stored" ? "first" : "next", `${what} left`);
+  mustEqual(value, fate === "stored" ? "first" : "next", `${what} left`);
   const wanted = fate === "stored" ? ["first", version] : { status: "loaded", value, isStored: true };
-  mustBeSame(result.status === "hit" ? [result.value, result.version] : result, wanted, `${what} got`);
+  mustEqual(result.status === "hit" ? [result.value, result.version] : result, wanted, `${what} got`);
 }
 
 /** A queued refresh must remove the stale value if the source no longer has a value. */
@@ -107,7 +107,7 @@ async function refreshInLine({ pick, caches, pass, place }: Scene): Promise<void
   await ask("old");
   for (const wanted of ["old", undefined]) {
     await pass(SOON_MS);
-    mustBeSame(
+    mustEqual(
       await ask(undefined),
       wanted,
       "the source of a stale value had nothing any more, and a call gave",
@@ -126,10 +126,7 @@ async function loseMessages(scene: Scene): Promise<void> {
   ];
   links.delayOf = (_from, to) => (to === GUEST && clock.now().monoMs === startMs + lostMs ? Infinity : 1);
   const waitedMs = (await failAfter(scene, guest, "lost", 1)) - startMs;
-  must(
-    waitedMs <= RETRY_MS + SOON_MS,
-    `a node missed one answer, and called its loader after ${waitedMs} ms`,
-  );
+  mustBeAtMost(waitedMs, RETRY_MS + SOON_MS, "a node missed one answer, and the wait for its loader was");
 }
 
 /** The loading node restarts, which cancels its load. Other nodes must not wait for it. */

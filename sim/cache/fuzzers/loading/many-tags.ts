@@ -4,8 +4,8 @@ import { load } from "../../workload/api/load-methods.ts";
 import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { drawPlace } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 const TAGS_MAX = 16;
 /** Tag names that collide with properties of `Object`, or contain characters that the record encoding uses. */
@@ -34,7 +34,7 @@ export function checkManyTags(pick: RandomInt): Promise<string | null> {
       await pass(1);
       const reads = values.map(async (each) => {
         const what = `the tag ${tag} was deleted, and a get of ${JSON.stringify(each)} in ${place.text} gave`;
-        mustBeSame(await place.at(any()).get(each.key), each.tags.includes(tag) ? undefined : each.key, what);
+        mustEqual(await place.at(any()).get(each.key), each.tags.includes(tag) ? undefined : each.key, what);
       });
       await Promise.all(reads);
     }

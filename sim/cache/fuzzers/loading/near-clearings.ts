@@ -8,6 +8,7 @@ import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustHave } from "../harness/checks.ts";
 import { LOADS, READS, storesOf } from "./namespace-calls.ts";
 import { drawNamespace, GUEST, type NamedPlace, WITH_GUEST } from "./places.ts";
 
@@ -41,10 +42,7 @@ async function keepCopy({ pick, caches, pass, links, place, part }: Scene): Prom
   const { version } = await part.read(KEY);
   await pass(SETTLE_MS);
   const copy = part.peek(KEY);
-  must(
-    copy?.value === "old" && copy.version === version,
-    `a node read ${version} in ${place.text}, and its copy was ${JSON.stringify(copy)}`,
-  );
+  mustHave(copy, { value: "old", version }, `a node read a value in ${place.text}, and its copy was`);
   const [name, read] = oneOf(
     pick,
     Object.entries({ ...READS, ...LOADS }).filter(([each]) => each !== "read"),

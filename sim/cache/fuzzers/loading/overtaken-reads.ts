@@ -1,9 +1,10 @@
 /** A namespace is cleared while responses to an earlier read are in flight. Later reads must not reuse those responses. */
-import { endOf, must } from "../../workload/api/api-call.ts";
+import { endOf } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { drawNamespace, GUEST, WITH_GUEST } from "./places.ts";
 
 const STALE_MS = 200;
@@ -29,10 +30,7 @@ export function checkOvertakenGenerationReads(pick: RandomInt): Promise<string |
     void pass(1).then(() => gate.release(GUEST));
     if (pick(2) === 0) await earlier;
     for (const found of [await part.get(KEY), await earlier.then(() => part.get(KEY))]) {
-      must(
-        found === undefined,
-        `${place.text} was cleared during a slow read, and a later read found its value`,
-      );
+      mustBe(found, undefined, `${place.text} was cleared during a slow read, and a later read found`);
     }
   });
 }

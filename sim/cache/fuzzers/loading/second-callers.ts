@@ -1,10 +1,10 @@
 /** Changes or reads a key during its load, and checks whether a second caller shares that load. */
-import { must } from "../../workload/api/api-call.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { TIMING } from "./lost-generation-reads.ts";
 import { drawPlace, GUEST, NO_NAMESPACE, WITH_GUEST } from "./places.ts";
 
@@ -35,10 +35,7 @@ export function checkSecondCallers(pick: RandomInt): Promise<string | null> {
           .then(() => happen(key))
           .then(() => load(pick(6), part, key, () => "second", {})),
       ]);
-      must(
-        got === gets,
-        `${name} came between two loads in ${place.text}, and the second gave the value of the ${got}`,
-      );
+      mustBe(got, gets, `${name} came between two loads in ${place.text}, and the second gave`);
     }
   });
 }

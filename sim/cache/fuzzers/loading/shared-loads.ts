@@ -9,8 +9,8 @@ import { named } from "../harness/node-states.ts";
 import { TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustEqual, mustFailWith } from "../harness/checks.ts";
 import { drawPlace, GUEST, type Place, WITH_GUEST } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 const DEADLINE_MS = 100;
 const SLOW_MS = 3 * DEADLINE_MS;
@@ -60,7 +60,7 @@ function share({ pick, pass, place, guest }: Scene, key: string, tookMs: number)
 
 function requireLoaded(ends: readonly End<Loaded>[], isStored: boolean, what: string): void {
   for (const { value, error } of ends) {
-    mustBeSame(value ?? String(error), { status: "loaded", value: VALUE, isStored }, `${what} a caller got`);
+    mustEqual(value ?? String(error), { status: "loaded", value: VALUE, isStored }, `${what} a caller got`);
   }
   const values = new Set(ends.map(({ value }) => value?.status === "loaded" && value.value));
   must(values.size === ends.length, `${what} two callers got the same object`);
@@ -71,7 +71,7 @@ async function storeLate(scene: Scene): Promise<void> {
   const tookMs = oneOf(pick, [SLOW_MS, SLOW_MS, VERY_SLOW_MS]);
   const what = `a load in ${place.text} took ${tookMs} ms, and`;
   requireLoaded(await share(scene, "slow", tookMs), true, what);
-  mustBeSame(await place.at(caches[0]).get("slow"), VALUE, `${what} left`);
+  mustEqual(await place.at(caches[0]).get("slow"), VALUE, `${what} left`);
 }
 
 /** The first load's result is expired or uncacheable by the time a late caller arrives, so that caller must load again. */
@@ -86,7 +86,7 @@ async function shareTooLate({ pick, pass, place, guest }: Scene, old: string | u
     load(pick(6), part, key, () => pass(SLOW_MS).then(() => old), options),
     pass(DEADLINE_MS).then(() => load(pick(6), part, key, () => "new", options)),
   ]);
-  mustBeSame(
+  mustEqual(
     [first, late],
     [old, "new"],
     `a caller came after the ${ttlMs} ms of a load in ${place.text}, and they got`,
@@ -100,9 +100,9 @@ async function failToStore(scene: Scene): Promise<void> {
   const before = errorsNow();
   void pass(SLOW_MS / 2).then(() => network.cut([GUEST], WITH_GUEST.members));
   requireLoaded(await share(scene, "not stored", SLOW_MS), false, what);
-  mustBeSame(errorsNow() - before, 1, `${what} its errors of loads grew by`);
+  mustEqual(errorsNow() - before, 1, `${what} its errors of loads grew by`);
   const next = await load(pick(6), place.at(guest), "not stored", () => "next", { pauseMs: TTL_MS });
-  mustBeSame(next, "next", `${what} the next call gave`);
+  mustEqual(next, "next", `${what} the next call gave`);
 }
 
 /** A load starts while the node is partitioned. A later caller that has seen a deletion of the key must not share it. */
@@ -118,7 +118,7 @@ async function seeAgain({ pick, caches, pass, network, guest }: Scene): Promise<
     load(pick(6), guest, key, () => pass(SLOW_MS).then(() => "old"), {}),
     loadAfterDeletion(),
   ]);
-  mustBeSame(
+  mustEqual(
     values,
     ["old", "new"],
     "a load began in an outage, its key was deleted after it, and the calls gave",
@@ -135,10 +135,7 @@ async function stopMeanwhile(scene: Scene): Promise<void> {
     pass(afterMs).then(() => guest.stop()),
   ]);
   for (const { value, error } of ends) {
-    must(
-      error instanceof StoppedError,
-      `a node was stopped during a load, and a call ended with ${value?.status ?? String(error)}`,
-    );
+    mustFailWith(error ?? value?.status, StoppedError, "a node was stopped during a load, and a call");
   }
   must(!codes.includes("load-failed"), "a node was stopped during a load, and blamed the loader in an event");
 }

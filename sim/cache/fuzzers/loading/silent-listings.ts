@@ -8,7 +8,7 @@ import { suspects } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustBeSame } from "./same.ts";
+import { mustEqual } from "../harness/checks.ts";
 
 const TIMING = { ...QUIET, healthMs: 1000, deadlineMs: 200 };
 const KEYS = keysOf(24).toSorted();
@@ -42,6 +42,6 @@ async function requireAll(cache: Cache, mayFail: boolean, what: string): Promise
     const isRight = error === null || (mayFail && error instanceof UnavailableError);
     must(isRight, `${what}, and a listing or a count ended with ${String(error)}`);
   }
-  if (listed.error === null) mustBeSame(listed.value, KEYS, `${what}, and a listing had`);
-  if (counted.error === null) mustBeSame(counted.value, KEYS.length, `${what}, and a count was`);
+  if (listed.error === null) mustEqual(listed.value, KEYS, `${what}, and a listing had`);
+  if (counted.error === null) mustEqual(counted.value, KEYS.length, `${what}, and a count was`);
 }

@@ -8,9 +8,9 @@ import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import { named } from "../harness/node-states.ts";
 import { KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { type LoadingScene, TIMING, withLostQuestions } from "./lost-generation-reads.ts";
 import { GUEST, WITH_GUEST } from "./places.ts";
-import { mustBeSame } from "./same.ts";
 
 export function checkUnreadableGenerations(pick: RandomInt): Promise<string | null> {
   return withLostQuestions(pick, async (scene) => {
@@ -20,7 +20,7 @@ export function checkUnreadableGenerations(pick: RandomInt): Promise<string | nu
     await doubtTags(scene, "fail");
     await pauseBlindly(scene);
     const { hits, misses, hitRate } = scene.part.getStats();
-    mustBeSame(hitRate, hits / (hits + misses), `${scene.place.text} had errors too, and its hit rate was`);
+    mustEqual(hitRate, hits / (hits + misses), `${scene.place.text} had errors too, and its hit rate was`);
   });
 }
 
@@ -64,15 +64,15 @@ async function loadBlindly({ pick, caches, clock, place, part, lose }: LoadingSc
     const result = await lookUpOrLoad(pick(2), part, KEY, () => value, options);
     const wanted =
       value === undefined ? { status: "negative" } : { status: "loaded", value, isStored: false };
-    mustBeSame(result, wanted, `${what} a load gave`);
+    mustEqual(result, wanted, `${what} a load gave`);
     const tookMs = clock.now().monoMs - startMs;
     must(tookMs <= 2 * TIMING.deadlineMs, `${what} a load took ${tookMs} ms`);
-    mustBeSame(readsOf(part) - before, 1, `${what} the number of reads that a load counted as was`);
+    mustEqual(readsOf(part) - before, 1, `${what} the number of reads that a load counted as was`);
   }
   const { error } = await endOf(load(pick(6), part, KEY, () => "third", { whenUnavailable: "fail" }));
   must(error instanceof UnavailableError, `${what} a load with "fail" ended with ${String(error)}`);
   lose(false);
-  mustBeSame(await place.at(oneOf(pick, caches)).lookup(KEY), { status: "miss" }, `${what} its loads left`);
+  mustEqual(await place.at(oneOf(pick, caches)).lookup(KEY), { status: "miss" }, `${what} its loads left`);
 }
 
 function readsOf(part: Namespace): number {
@@ -95,7 +95,7 @@ async function failEachKey({ pass, place, part, lose }: LoadingScene): Promise<v
     [...result].map(([key, end]) => [key, "error" in end && end.error.code]),
   );
   const wanted = ["unavailable", "unavailable", "aborted"].map((code) => keys.map((key) => [key, code]));
-  mustBeSame(
+  mustEqual(
     seen,
     wanted,
     `a node could not ask whether ${place.text} was cleared, and calls for many keys gave`,

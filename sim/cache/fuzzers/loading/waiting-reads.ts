@@ -5,9 +5,9 @@
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
 import { type LoadingScene, withLostQuestions } from "./lost-generation-reads.ts";
 import { LOADS, READS } from "./namespace-calls.ts";
-import { mustBeSame } from "./same.ts";
 
 const LOST_MS = 45;
 /** The things that can happen to the value while the read waits. */
@@ -36,11 +36,7 @@ async function readLate(scene: LoadingScene, fate: (typeof FATES)[number]): Prom
   const times = [part.remainingMs(key), part.read(key).then(({ remainingMs }) => remainingMs)].map(
     async (reported) => {
       const reportedMs = (await reported) ?? 0;
-      mustBeSame(
-        reportedMs,
-        Math.max(0, endMs - clock.now().monoMs),
-        `${what} the time that it had left was`,
-      );
+      mustEqual(reportedMs, Math.max(0, endMs - clock.now().monoMs), `${what} the time that it had left was`);
     },
   );
   async function meanwhile(): Promise<void> {
@@ -55,5 +51,5 @@ async function readLate(scene: LoadingScene, fate: (typeof FATES)[number]): Prom
   await Promise.all([...reads, ...times, meanwhile()]);
   const [{ hits, misses }, count] = [part.getStats(), reads.length + times.length];
   const counted = [hits - before.hits, misses - before.misses];
-  mustBeSame(counted, fate === "ends" ? [0, count] : [count, 0], `${what} the hits and misses were`);
+  mustEqual(counted, fate === "ends" ? [0, count] : [count, 0], `${what} the hits and misses were`);
 }

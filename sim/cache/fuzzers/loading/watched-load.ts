@@ -5,7 +5,7 @@ import { lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import type { TimedCluster } from "../harness/timed-cluster.ts";
 import type { DrawnLoad } from "./drawn-loads.ts";
 import type { Place } from "./places.ts";
-import { growthOf } from "./same.ts";
+import { growthOf } from "./counter-growth.ts";
 
 interface LoadCall {
   readonly cache: Cache;

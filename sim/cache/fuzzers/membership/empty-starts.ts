@@ -6,8 +6,9 @@
 import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
 import { drawSetting, fallsSilent, hasOneOutcome } from "./drawn-starts.ts";
-import { mustEqual, playTimes } from "./member-parts.ts";
 import { answers, playArrival, type Played, type Setting, WAITS } from "./fake-start.ts";
 
 const STORIES = 24;

@@ -16,6 +16,7 @@ import type { MembershipRequest, Message, ReplyMessage } from "../../../../src/b
 import { must } from "../../workload/api/api-call.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import type { RandomInt } from "../harness/random.ts";
+import { without } from "../harness/settings.ts";
 import { createParts, give, idsOf, type MemberParts, membersNamed } from "./member-parts.ts";
 import { OWN_INCARNATION, playCalls, type FakeCalls, replyOf } from "../harness/fake-calls.ts";
 
@@ -70,14 +71,14 @@ export class FakeChange {
     const { self, from, habits } = cast;
     const peers = Object.keys(habits).filter((node) => node !== self);
     this.cast = cast;
-    const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: this.habitsOf(self).wholeMs > 0 };
+    const mustCatchUp = this.habitsOf(self).wholeMs > 0;
     const configuration = firstConfiguration(membersNamed(from));
     this.parts = createParts(this.clock, {
       self,
       peers,
       configuration,
       replication: REPLICATION,
-      ...incarnation,
+      mustCatchUp,
     });
     this.reconfiguration = this.createReconfiguration(pick);
     const { incarnations, membership } = this.parts;
@@ -95,11 +96,7 @@ export class FakeChange {
     const inbox = this.inbox.splice(0);
     this.nowMs += STEP_MS;
     if (this.nowMs >= wholeMs) catchUp.begin(false);
-    if (this.nowMs >= takesOverMs)
-      give(
-        this.parts,
-        idsOf(membership.configuration.previous).filter((id) => id !== self),
-      );
+    if (this.nowMs >= takesOverMs) give(this.parts, without(idsOf(membership.configuration.previous), self));
     for (const { to, message } of inbox) {
       const reply = this.answer(to, message);
       if (reply === null) continue;

@@ -85,14 +85,7 @@ class Stage {
     const configuration = isChanging
       ? { epoch: 2, members, previous: members }
       : { epoch: 1, members, previous: null };
-    const options = {
-      self,
-      peers,
-      configuration,
-      replication,
-      incarnation: OWN_INCARNATION,
-      mustCatchUp: true,
-    };
+    const options = { self, peers, configuration, replication, mustCatchUp: true };
     this.setting = setting;
     this.fake = { ...createParts(this.clock, options), deeds: new Map(), heard: new Set() };
     this.fake.membership.onMove(() => {

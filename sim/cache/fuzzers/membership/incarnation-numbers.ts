@@ -12,7 +12,8 @@ import { must } from "../../workload/api/api-call.ts";
 import { shifted } from "../harness/skew.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { playTimes } from "./member-parts.ts";
+import { mustBe } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
 
 const PER_MS = 1024;
 const STORIES = 200;
@@ -38,10 +39,7 @@ function drawIncarnations(pick: RandomInt, clock: Clock): void {
     must(isRight, `at ${nowMs} ms, a node needed a life above ${above}, and took ${next}`);
   }
   const later = incarnationAt(nowMs + 1);
-  must(
-    Math.floor(later / PER_MS) === Math.floor(nowMs + 1),
-    `at ${nowMs + 1} ms, a node took the life ${later}`,
-  );
+  mustBe(Math.floor(later / PER_MS), Math.floor(nowMs + 1), `the life ${later} dates from the millisecond`);
 }
 
 export function checkIncarnationNumbers(pick: RandomInt, clock: Clock): string | null {

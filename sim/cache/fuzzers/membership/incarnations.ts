@@ -17,8 +17,10 @@ import {
 import { createInitialState } from "../../../../src/base/state.ts";
 import type { KnownIncarnation } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { oneOf, type RandomInt } from "../harness/random.ts";
-import { membersNamed, mustEqual, playTimes, someOf } from "./member-parts.ts";
+import { oneOf, type RandomInt, someOf } from "../harness/random.ts";
+import { mustBe, mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
+import { membersNamed } from "./member-parts.ts";
 
 const SELF = "self";
 const OTHERS = ["a", "b"];
@@ -64,10 +66,7 @@ const hear: Step = ({ pick, clock, known, members }, node, incarnations) => {
   ]);
   if (!members.has(node) || isEnd(incarnation)) return "waited";
   const isLatest = incarnation >= incarnations.latest;
-  must(
-    known.hear(node, incarnation) === isLatest,
-    `a node knew of life ${incarnations.latest}, and misjudged life ${incarnation}`,
-  );
+  mustBe(known.hear(node, incarnation), isLatest, `whether a node accepted life ${incarnation} is`);
   learn(incarnations, incarnation);
   if (isLatest) Object.assign(incarnations, { first: incarnations.first ?? incarnation, isDown: false });
   return `heard ${node}@${incarnation}`;

@@ -4,7 +4,9 @@ import { firstConfiguration, membersAfter } from "../../../../src/base/configura
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { membersNamed, mustEqual, playTimes } from "./member-parts.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
+import { membersNamed } from "./member-parts.ts";
 
 const BEFORE = firstConfiguration(membersNamed(["a", "b", "c", "d"]));
 const RIGHT = { add: ["e"], drain: ["a"], remove: ["b"] };

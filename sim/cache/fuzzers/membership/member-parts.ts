@@ -11,10 +11,10 @@ import {
 import { createMembership, type Membership } from "../../../../src/replication/membership/membership.ts";
 import { type CatchUpWatch, createCatchUp } from "../../../../src/replication/quorum/catch-up.ts";
 import { type CacheState, createInitialState } from "../../../../src/base/state.ts";
-import { must, problemOf } from "../../workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
 import { shuffled, type RandomInt } from "../harness/random.ts";
 import { Steps } from "../../../../src/base/steps.ts";
+import { OWN_INCARNATION } from "../harness/fake-calls.ts";
 
 const CHANGES = 6;
 
@@ -31,14 +31,17 @@ interface PartsOptions {
   readonly peers: readonly string[];
   readonly configuration: Configuration;
   readonly replication: number;
-  readonly incarnation: number;
+  readonly incarnation?: number;
   readonly mustCatchUp: boolean;
   readonly hasFixedOwners?: boolean;
 }
 
 export function createParts(clock: Clock, options: PartsOptions): MemberParts {
   const { self, peers, replication, mustCatchUp, hasFixedOwners = true } = options;
-  const state = createAtom(createInitialState(self, peers, options), clock);
+  const state = createAtom(
+    createInitialState(self, peers, { incarnation: OWN_INCARNATION, ...options }),
+    clock,
+  );
   const hooks = { sizes: { ownersKnown: 4 } };
   const membership = createMembership({
     self,
@@ -83,33 +86,4 @@ export function give({ catchUp, incarnations }: MemberParts, peers: readonly str
   for (const peer of peers) {
     catchUp.notePulled(peer, { incarnation: incarnations.latestOf(peer), missing: [], known: [] }, NO_VOTES);
   }
-}
-
-export const someOf = <Item>(pick: RandomInt, items: readonly Item[]): Item[] =>
-  items.filter(() => pick(2) === 0);
-
-/** Runs a synchronous scenario repeatedly. Returns a description of the first error that it throws, or null. */
-export function playTimes(times: number, story: () => void): string | null {
-  try {
-    for (let time = 0; time < times; time++) story();
-    return null;
-  } catch (error) {
-    return problemOf(error);
-  }
-}
-
-/** Runs an asynchronous test `times` times in sequence. Returns a description of the first failure, or null. */
-export async function playInTurn(times: number, story: () => Promise<void>): Promise<string | null> {
-  try {
-    for (let time = 0; time < times; time++) await story();
-    return null;
-  } catch (error) {
-    return problemOf(error);
-  }
-}
-
-/** Throws unless both values serialize to the same JSON. */
-export function mustEqual(found: unknown, wanted: unknown, what: () => string): void {
-  const [here, there] = [JSON.stringify(found), JSON.stringify(wanted)];
-  if (here !== there) must(false, `${what()}: ${here}, and not ${there}`);
 }

@@ -13,7 +13,9 @@ import { createMemberAnswers } from "../../../../src/replication/membership/memb
 import type { MembershipRequest } from "../../../../src/base/messages.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { createParts, drawHistory, idsOf, membersNamed, mustEqual, playTimes } from "./member-parts.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
+import { createParts, drawHistory, idsOf, membersNamed } from "./member-parts.ts";
 import { OWN_INCARNATION } from "../harness/fake-calls.ts";
 
 const SELF = "a";
@@ -90,14 +92,8 @@ const sorted = (fields: object | null): unknown =>
 function vote(pick: RandomInt, clock: Clock): void {
   const history = drawHistory(pick, REPLICATION);
   const configuration = history[0] as Configuration;
-  const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: false };
-  const parts = createParts(clock, {
-    self: SELF,
-    peers: FIVE.slice(1),
-    configuration,
-    replication: REPLICATION,
-    ...incarnation,
-  });
+  const options = { self: SELF, peers: FIVE.slice(1), configuration, replication: REPLICATION };
+  const parts = createParts(clock, { ...options, mustCatchUp: false });
   const voter: Voter = { configuration, votes: NO_VOTES, remembers: true, hasTakenOver: false, awaited: 0 };
   let awaited = 0;
   const answer = createMemberAnswers({

@@ -9,15 +9,9 @@ import type { Configuration } from "../../../../src/base/configuration.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import {
-  createParts,
-  drawHistory,
-  groupsOf,
-  idsOf,
-  type MemberParts,
-  mustEqual,
-  playTimes,
-} from "./member-parts.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
+import { createParts, drawHistory, groupsOf, idsOf, type MemberParts } from "./member-parts.ts";
 
 const SELF = "a";
 const KEYS = keysOf(8);

@@ -5,6 +5,7 @@ import { FIVE, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import type { DelayOf } from "../harness/watched-links.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const DELAYS_MS = [1, 1, 2, 15, 40];
 const AFTERWARDS_MS = 100;
@@ -27,10 +28,7 @@ export function checkMovingKeys(pick: RandomInt): Promise<string | null> {
         const [writer, reader] = [oneOf(pick, caches), oneOf(pick, caches)];
         await writer.set(key, value, TTL_MS, PATIENT);
         const found = await reader.get<number>(key, PATIENT);
-        must(
-          found === value,
-          `members changed, ${writer.self} wrote ${value} to "${key}", and ${reader.self} read ${found}`,
-        );
+        mustBe(found, value, `members changed, ${writer.self} wrote "${key}", and ${reader.self} read`);
         await pass(1 + pick(10));
       }
     }

@@ -5,7 +5,8 @@
 import { createPlacement } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustEqual, playTimes } from "./member-parts.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
 
 const NODES = ["a", "B", "n10", "n9", "é", "node-6", "z"];
 const ZONES = ["east", "west", "north", "", "a"];

@@ -8,8 +8,10 @@ import { finalOf, jointOf } from "../../../../src/base/configuration.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import { type End, endOf, must } from "../../workload/api/api-call.ts";
 import type { RandomInt } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playInTurn } from "../harness/stories.ts";
 import { drawStory, LATE_MS, type Story } from "./drawn-changes.ts";
-import { idsOf, membersNamed, mustEqual, playInTurn } from "./member-parts.ts";
+import { idsOf, membersNamed } from "./member-parts.ts";
 import { FakeChange, REPLICATION, RETRIES, STEP_MS } from "./fake-change.ts";
 
 const STORIES = 20;

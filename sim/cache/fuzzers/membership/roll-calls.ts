@@ -10,8 +10,9 @@ import {
   type Standings,
 } from "../../../../src/replication/membership/roll-call.ts";
 import { FIVE } from "../harness/settings.ts";
-import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustEqual, playTimes, someOf } from "./member-parts.ts";
+import { oneOf, shuffled, type RandomInt, someOf } from "../harness/random.ts";
+import { mustEqual } from "../harness/checks.ts";
+import { playTimes } from "../harness/stories.ts";
 import { playCalls, replyOf } from "../harness/fake-calls.ts";
 
 const ENDS = ["x", "y"].map((node) => ({ node, incarnation: 5 }));

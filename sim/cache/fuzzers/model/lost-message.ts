@@ -1,7 +1,7 @@
 /** A model-test event that drops one message of an operation. The loss may cost at most one retry delay. */
 import type { KeyedOperations } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
-import { must } from "../../workload/api/api-call.ts";
+import { mustBeAtMost } from "../harness/checks.ts";
 import { unhealthy } from "./quiescence.ts";
 import { KEPT_MS } from "./one-key.ts";
 import { recover } from "./recovery.ts";
@@ -35,10 +35,7 @@ export async function loseOne(session: Session, draw: Draw): Promise<string> {
     trail.push(`${name} "${key}" at ${cache.self} loses its message number ${left + 1}`);
     cluster.linkDelays = (_from, _to, type) => (OF_OPERATIONS.test(type) && left-- === 0 ? [] : [0]);
     const [, { fromMs, untilMs }] = await timed(session, () => call(partOf(session, cache), key));
-    must(
-      untilMs - fromMs <= limitMs,
-      `it took ${untilMs - fromMs} ms, with retries after ${TIMING.retryMs} ms`,
-    );
+    mustBeAtMost(untilMs - fromMs, limitMs, `with retries after ${TIMING.retryMs} ms, its duration was`);
   }
   cluster.linkDelays = null;
   return "no more messages are lost";

@@ -2,13 +2,13 @@
  * Each replica of a key must notify a subscriber once per change, with the key, namespace, version and operation, and of nothing
  * else. This must continue when a listener throws, another unsubscribes, and members leave and return.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { Cache, KeyChange } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { delayIncoming } from "../harness/skew.ts";
 import { KEY, keysOf, TTL_MS, PATIENT, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster, type TimedOptions } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const KEYS = keysOf(6);
 const NOTIFICATION_MS = 50;
@@ -90,10 +90,7 @@ async function changeKeys(story: Story, when: string): Promise<void> {
       .splice(0)
       .map((change) => (namesOperations ? change : change && { ...change, operation: "" }))
       .toSorted((one, other) => (String(one?.key) < String(other?.key) ? -1 : 1));
-    must(
-      isDeepStrictEqual(reported, due),
-      `${when}, ${JSON.stringify(due)} was told as ${JSON.stringify(reported)}`,
-    );
+    mustBe(reported, due, `${when}, a follower was told of`);
   }
 }
 

@@ -7,6 +7,7 @@ import { must, SPARE_MS } from "../../workload/api/api-call.ts";
 import { QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const TOPIC = "cache.changes";
 const SILENCE_MS = 3000;
@@ -27,10 +28,7 @@ export function checkSilentPublishers(pick: RandomInt): Promise<string | null> {
     const story: Story = { ...cluster, isSilentAtFirst: pick(2) === 0, notifiedMs: [] };
     const end = await begin(story);
     await cluster.pass(pick(1500));
-    must(
-      story.notifiedMs.length === 0,
-      "a follower had just begun, and heard that every key may have changed",
-    );
+    mustBe(story.notifiedMs, [], "a follower had just begun, and heard that every key may have changed at");
     await keepSilent(story);
     await goDownTwice(story);
     end();
@@ -68,10 +66,7 @@ async function keepSilent({ clock, network, pass, isSilentAtFirst, notifiedMs }:
 async function goDownTwice({ network, pass, restart, notifiedMs }: Story): Promise<void> {
   network.leave("c");
   await pass(2 * AGAIN_MS + ROUND_MS);
-  must(
-    notifiedMs.length === 1,
-    `a silent node went down, and a follower was told ${notifiedMs.length} times`,
-  );
+  mustBe(notifiedMs.length, 1, "a silent node went down, and the number of notifications was");
   await restart(["c"], "rejoin");
   await pass(ROUND_MS);
   notifiedMs.length = 0;

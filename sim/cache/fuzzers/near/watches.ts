@@ -11,6 +11,7 @@ import { recordOf, textOf } from "../wal/entries.ts";
 import { runStories } from "../harness/stories.ts";
 import { keysOf } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { NearWorld, USUAL_SETTINGS } from "./near-world.ts";
 
 const STORIES = 6;
@@ -150,10 +151,7 @@ function requireReported({ world, peers }: Story, dueOf: (peer: Peer) => readonl
     if (peer.wasSilent && reported.length < keys.length) peer.channel = null;
     if (peer.channel === null) continue;
     const due = keys.map((key) => [key, peer.incarnation, peer.channel, ++peer.sequence]);
-    must(
-      isDeepStrictEqual(reported, due),
-      `${peer.name} was told [${reported.join()}], and not [${due.join()}]`,
-    );
+    mustBe(reported, due, `${peer.name} was told`);
     for (const key of keys) peer.copies.delete(key);
   }
 }

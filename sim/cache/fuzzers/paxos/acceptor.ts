@@ -10,6 +10,7 @@ import { keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe, mustHave } from "../harness/checks.ts";
 import { after, AcceptorModel } from "./acceptor-model.ts";
 import { type AcceptorExchange, LoneReplica } from "./lone-acceptor.ts";
 
@@ -101,15 +102,13 @@ function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   }
   votes.push(ask("accept", after(ballot)));
   const outcomes = votes.map((vote) => vote?.outcome);
-  must(
-    outcomes.every((outcome) => outcome === "accepts"),
-    `a ballot, its repetition and the next one got: ${outcomes.join()}`,
-  );
+  mustBe(outcomes, ["accepts", "accepts", "accepts"], "a ballot, its repetition and the next one got");
   for (const kind of ["look", "prepare", "look"] as const) {
     const reported = ask(kind, after(after(ballot)));
-    must(
-      reported?.outcome === "holds" && reported.isVoted,
-      `an owner had voted, and said ${JSON.stringify(reported)} to a ${kind}`,
+    mustHave(
+      reported,
+      { outcome: "holds", isVoted: true },
+      `an owner had voted, and answered a ${kind} with`,
     );
   }
 }

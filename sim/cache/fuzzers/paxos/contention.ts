@@ -7,6 +7,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { Crowd, type KindName } from "./concurrent-calls.ts";
 
 const TIMING = { ...NO_REPAIR, retryMs: 15, retryMsMax: 30 };
@@ -109,10 +110,7 @@ export function checkContendedHandover(pick: RandomInt): Promise<string | null> 
       await moving;
       await finish(cluster, crowd);
       await next.set(KEY, round, TTL_MS, PATIENT);
-      must(
-        next.peek(KEY)?.value === round,
-        "a node had become the only member, and a peek did not find its value",
-      );
+      mustBe(next.peek(KEY)?.value, round, "a node had become the only member, and a peek found");
     }
   });
 }

@@ -14,8 +14,9 @@ import {
   touchOf,
   writeIn,
 } from "../../../../src/base/record-changes.ts";
-import { must, problemOf } from "../../workload/api/api-call.ts";
+import { must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 
 const NAMES_MAX = 8;
 const NODE_COUNTS = [1, 3, 9, 14];
@@ -95,17 +96,12 @@ class History {
 }
 
 export function checkChangeLineage(pick: RandomInt): string | null {
-  try {
-    for (const count of NODE_COUNTS) {
-      const nodes = Array.from({ length: count }, (_, number) => `n${number}`);
-      const history = new History();
-      for (let step = 0; step < STEPS; step++) {
-        history[pick(6) === 0 ? "acceptAgain" : "attempt"](pick, oneOf(pick, nodes));
-        history.requireTruth();
-      }
+  return playTimes(NODE_COUNTS.length, (story) => {
+    const nodes = Array.from({ length: NODE_COUNTS[story] as number }, (_, number) => `n${number}`);
+    const history = new History();
+    for (let step = 0; step < STEPS; step++) {
+      history[pick(6) === 0 ? "acceptAgain" : "attempt"](pick, oneOf(pick, nodes));
+      history.requireTruth();
     }
-    return null;
-  } catch (error) {
-    return problemOf(error);
-  }
+  });
 }

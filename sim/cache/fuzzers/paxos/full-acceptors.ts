@@ -5,9 +5,10 @@
 import { type Cache, IndeterminateError, StoreFullError } from "../../../../src/index.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { holds, named } from "../harness/node-states.ts";
-import { FIVE, KEY, QUIET } from "../harness/settings.ts";
+import { FIVE, KEY, QUIET, without } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const REPLICAS = FIVE.slice(0, 3);
 const SMALL = "small";
@@ -56,11 +57,8 @@ export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
     const what = `${full.join(" and ")} had no room for a deletion`;
     const blamed = cache
       .getAuditLog({ key: KEY, type: "cache.replication.failure" })
-      .map((event) => "nodeId" in event && event.nodeId);
-    must(
-      full.every((replica) => blamed.includes(replica)),
-      `${what}, and the audit log named [${blamed.join()}]`,
-    );
+      .map((event) => ("nodeId" in event ? event.nodeId : null));
+    mustBe(without(full, ...blamed), [], `${what}, and the audit log did not name`);
     must(
       full.length === 1 ? error === null : error instanceof IndeterminateError,
       `${what}, and it ended with ${String(error)}`,
@@ -68,9 +66,6 @@ export function checkRefusedVotes(pick: RandomInt): Promise<string | null> {
     if (!(error instanceof IndeterminateError)) return;
     const refusers =
       error.answers?.replicas.filter(({ said }) => said === "full").map(({ node }) => node) ?? [];
-    must(
-      refusers.toSorted().join() === full.toSorted().join(),
-      `${what}, and the error named [${refusers.join()}]`,
-    );
+    mustBe(refusers.toSorted(), full.toSorted(), `${what}, and the error named`);
   });
 }

@@ -15,6 +15,7 @@ import type { PolicyNode } from "../../../../src/policies/policy.ts";
 import type { ReplyMessage } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
+import { mustBe } from "../harness/checks.ts";
 
 interface Question {
   readonly kind: PaxosRequestKind;
@@ -111,10 +112,7 @@ export class LoneReplica {
   private note(reply: ReplyMessage): void {
     const exchange = this.exchanges[reply.request] as AcceptorExchange;
     must(exchange.answer === null, `an owner answered a ${exchange.kind} twice`);
-    must(
-      exchange.epoch === this.epoch,
-      `an owner answered a ${exchange.kind} from before the members changed`,
-    );
+    mustBe(exchange.epoch, this.epoch, `members changed, and an owner answered a ${exchange.kind} of epoch`);
     must(this.mayVote, `an owner answered a ${exchange.kind} before it had caught up`);
     exchange.answer = readAnswer(reply);
     exchange.record = reply.type === "policy-reply" ? reply.record : null;

@@ -4,6 +4,7 @@ import { named, votes } from "../harness/node-states.ts";
 import { FIVE, KEY, TTL_MS, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const REPLICAS = ["a", "b", "c"];
 const OUTSIDERS = ["d", "e"];
@@ -35,10 +36,7 @@ export function checkInheritedPromises(pick: RandomInt): Promise<string | null> 
     await Promise.race([first, pass(2000)]);
     held.clear();
     const sums = (await Promise.all([first, second])).map(({ value, error }) => String(value ?? error));
-    must(
-      sums.toSorted().join() === "1,2",
-      `an owner restarted empty while two nodes added 1 to nothing, and they got ${sums.join(" and ")}`,
-    );
+    mustBe(sums.toSorted(), ["1", "2"], "an owner restarted empty while two nodes added 1, and they got");
   });
 }
 

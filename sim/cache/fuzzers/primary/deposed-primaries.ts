@@ -6,12 +6,12 @@
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import type { Version } from "../../../../src/base/version.ts";
 import { epochOf } from "../../../../src/policies/primary/epochs.ts";
-import { playTimes } from "../membership/member-parts.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 import type { Sent } from "./fake-node.ts";
-import { epochIn, FOLLOWS, FakePrimary, recordOf } from "./fake-primary.ts";
+import { epochIn, FOLLOWS, outcomesOf, FakePrimary, recordOf } from "./fake-primary.ts";
 
 const STORIES = 20;
 const REPLICATION = 3;
@@ -102,11 +102,7 @@ function interrupt(pick: RandomInt): void {
   node.sync();
   first.repeat();
   const outcome = way === "same members" ? "done" : "unknown";
-  node.mustEqual(
-    first.answers.map((answer) => answer.outcome),
-    [outcome, outcome],
-    "it answered the first write with",
-  );
+  node.mustEqual(outcomesOf(first), [outcome, outcome], "it answered the first write with");
   node.mustEqual(
     node.sent.some(({ kind }) => kind === "append"),
     outcome === "done",
@@ -115,11 +111,7 @@ function interrupt(pick: RandomInt): void {
   node.followAll();
   node.sync();
   // After a membership change, the queued request gets no response, because its sender will resend it.
-  node.mustEqual(
-    second.answers.map((answer) => answer.outcome),
-    way.startsWith("rival") ? ["done"] : [],
-    "it answered the second with",
-  );
+  node.mustEqual(outcomesOf(second), way.startsWith("rival") ? ["done"] : [], "it answered the second with");
   node.followAll();
   node.mustBeIdle();
 }

@@ -4,10 +4,10 @@
  */
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";
-import { playTimes } from "../membership/member-parts.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { FakePrimary } from "./fake-primary.ts";
+import { playTimes } from "../harness/stories.ts";
+import { FakePrimary, outcomesOf } from "./fake-primary.ts";
 
 const STORIES = 8;
 const STEPS = 30;
@@ -20,17 +20,13 @@ interface Past {
 
 /** @param meanwhile runs while the write is being synced */
 function write(node: FakePrimary, key: string, past: Past, meanwhile: () => void): void {
-  const { answers } = node.ask({ kind: "set", key });
+  const asked = node.ask({ kind: "set", key });
   const hasAsked = node.followAll().some(({ kind }) => kind === "lead");
   node.must(hasAsked || !past.hasRival, "it led without asking");
   meanwhile();
   node.sync();
   node.followAll();
-  node.mustEqual(
-    answers.map(({ outcome }) => outcome),
-    ["done"],
-    "it answered",
-  );
+  node.mustEqual(outcomesOf(asked), ["done"], "it answered");
   const { counter } = (node.store.get(key) as CacheRecord).version;
   node.must(
     counter > past.floor,

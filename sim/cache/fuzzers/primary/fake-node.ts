@@ -14,10 +14,11 @@ import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import { createAbsoluteTtlClock } from "../../../../src/storage/ttl/ttl-clock.ts";
 import type { PolicyReply, PolicyRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { createParts, type MemberParts, membersNamed, mustEqual } from "../membership/member-parts.ts";
+import { createParts, type MemberParts, membersNamed } from "../membership/member-parts.ts";
 import { OWN_INCARNATION, playCalls, type FakeCalls } from "../harness/fake-calls.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { FIVE } from "../harness/settings.ts";
+import { mustEqual } from "../harness/checks.ts";
 
 export const TIMING = { retryMs: 10, repairMs: 80 };
 export const SIZES = { requestsWaiting: 3, ledKeys: 2, writesUnderWay: 3, writesPerRound: 2 };
@@ -63,10 +64,15 @@ export class FakeNode {
     const { self, replication, start, recordsMax = 100 } = options;
     const { configuration = firstConfiguration(membersNamed(FIVE)) } = options;
     const peers = FIVE.filter((node) => node !== self);
-    const incarnation = { incarnation: OWN_INCARNATION, mustCatchUp: start === "empty" };
     this.startedEmpty = start === "empty";
     this.story = [`a node began with ${JSON.stringify(options)}`];
-    this.parts = createParts(this.clock, { self, peers, configuration, replication, ...incarnation });
+    this.parts = createParts(this.clock, {
+      self,
+      peers,
+      configuration,
+      replication,
+      mustCatchUp: this.startedEmpty,
+    });
     if (start === "first") this.parts.catchUp.begin(true);
     const ttl = { ...createAbsoluteTtlClock(this.clock), setBackMs: () => this.backMs };
     this.store = createStore(this.parts.state, ttl, { recordsMax, graceMs: null });

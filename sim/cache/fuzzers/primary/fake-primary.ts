@@ -38,6 +38,8 @@ export function recordOf(node: string, epoch: number, sequence: number, key = KE
   return { key, version, value: `"${epoch}.${sequence}"`, expireAtMs: START_MS + TTL_MS, operation: 0 };
 }
 
+export const outcomesOf = ({ answers }: Asked): string[] => answers.map(({ outcome }) => outcome);
+
 export const epochIn = ({ body }: Sent): number => (body as { readonly epoch: number }).epoch;
 
 export class FakePrimary extends FakeNode {

@@ -10,9 +10,10 @@ import { type AskPrimary, createAsking } from "../../../../src/policies/primary/
 import { type Ask, readAsk } from "../../../../src/policies/primary/messages.ts";
 import type { Json, PolicyRequest } from "../../../../src/base/messages.ts";
 import { endOf } from "../../workload/api/api-call.ts";
-import { groupsOf, playInTurn, someOf } from "../membership/member-parts.ts";
+import { groupsOf } from "../membership/member-parts.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
-import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { oneOf, shuffled, type RandomInt, someOf } from "../harness/random.ts";
+import { playInTurn } from "../harness/stories.ts";
 import { FakeNode } from "./fake-node.ts";
 import { recordOf } from "./fake-primary.ts";
 

@@ -5,9 +5,10 @@
  */
 import type { Configuration } from "../../../../src/base/configuration.ts";
 import { createRights } from "../../../../src/policies/primary/rights.ts";
-import { drawHistory, give, groupsOf, idsOf, playTimes } from "../membership/member-parts.ts";
+import { drawHistory, give, groupsOf, idsOf } from "../membership/member-parts.ts";
 import { keysOf } from "../harness/settings.ts";
 import type { RandomInt } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 import { FakeNode } from "./fake-node.ts";
 
 const SELF = "a";

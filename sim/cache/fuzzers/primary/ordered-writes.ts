@@ -3,10 +3,10 @@
  * fill or touch must succeed or fail according to what a read would find at that moment.
  */
 import { encodeStored } from "../../../../src/storage/store/stored-value.ts";
-import { playTimes } from "../membership/member-parts.ts";
 import { FIVE } from "../harness/settings.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 import { TIMING } from "./fake-node.ts";
 import { FakePrimary, recordOf } from "./fake-primary.ts";
 import { Register, type Request } from "./register.ts";

@@ -4,9 +4,10 @@
  */
 import { type CacheRecord, operationId } from "../../../../src/base/record.ts";
 import { firstConfiguration } from "../../../../src/base/configuration.ts";
-import { groupsOf, membersNamed, playTimes } from "../membership/member-parts.ts";
+import { groupsOf, membersNamed } from "../membership/member-parts.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 import { type Sent, SIZES, TIMING } from "./fake-node.ts";
 import { CLIENT, FOLLOWS, FakePrimary } from "./fake-primary.ts";
 

@@ -6,10 +6,10 @@
 import type { CacheRecord } from "../../../../src/base/record.ts";
 import { formatVersion } from "../../../../src/base/version.ts";
 import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";
-import { playTimes, someOf } from "../membership/member-parts.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
-import { oneOf, type RandomInt } from "../harness/random.ts";
+import { oneOf, type RandomInt, someOf } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 import { type Sent, SIZES } from "./fake-node.ts";
 import { type Asked, FakePrimary, recordOf } from "./fake-primary.ts";
 import { attempt, type TakeoverScene } from "./takeover-attempt.ts";

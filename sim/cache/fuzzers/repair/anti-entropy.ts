@@ -2,7 +2,6 @@
  * One Merkle comparison or pull must transfer every newer record from the peer, however many pages that takes. Comparisons must
  * finish even on a full node. Between identical replicas, each must cost a single request.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { PolicyKit } from "../../../../src/replication/policy-kit.ts";
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
@@ -12,6 +11,7 @@ import { votes } from "../harness/node-states.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { drawRecord, drawSizes, MIXED_KEYS, RANKS } from "./drawn-records.ts";
 
 const REPAIR_MS = 100;
@@ -95,9 +95,6 @@ function mustHold(
   for (const record of newest) {
     const found = state.deref().records.get(record.key);
     const wanted = membership.mayHold(record.key) ? record : undefined;
-    must(
-      isDeepStrictEqual(found, wanted),
-      `${self} ${when}, and held ${JSON.stringify(found)} in place of ${JSON.stringify(wanted)}`,
-    );
+    mustBe(found, wanted, `${self} ${when}, and held`);
   }
 }

@@ -3,13 +3,13 @@
  * must report when its oldest in-flight work began. It must then ignore exactly the requests that the barrier declares finished,
  * and must not acknowledge a malformed list.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { Json, Message } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { recordOf } from "./fake-messages.ts";
 
 const ROUNDS = 20;
@@ -78,9 +78,11 @@ function mustReport({ kit, nowMs }: FakePeerStage, ask: Ask, begun: readonly Wor
   const { lastRequest, ...times } = ask(null) as { readonly lastRequest: number };
   const oldestMs = Math.min(...begun.map(({ sinceMs }) => sinceMs));
   const wanted = { nowMs: nowMs(), sinceMs: begun.length === 0 ? null : oldestMs };
-  const reported = `the node told a barrier ${JSON.stringify({ ...times, lastRequest })}`;
-  must(isDeepStrictEqual(times, wanted), `${reported}, and not ${JSON.stringify(wanted)}`);
-  must(lastRequest >= usedUpTo, `${reported}, and had made request ${usedUpTo}`);
+  mustBe(times, wanted, "the node told a barrier");
+  must(
+    lastRequest >= usedUpTo,
+    `the node had made request ${usedUpTo}, and told a barrier of ${lastRequest}`,
+  );
 }
 
 function mustIgnore(

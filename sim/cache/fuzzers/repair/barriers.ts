@@ -7,6 +7,7 @@ import type { CacheRecord } from "../../../../src/index.ts";
 import { generationKeyOf, tagKeyOf } from "../../../../src/base/key-names.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
+import { mustBeAtMost } from "../harness/checks.ts";
 import { FakeReplicas } from "./fake-replicas.ts";
 import { amongFakePeers, type FakeOptions, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -102,10 +103,7 @@ async function disturb(
       if (peer !== GUEST && pick(2) === 0) reset(peer);
       await pass(oneOf(pick, [200, 200, 2600]));
       const { unanswered } = cache.getStats();
-      must(
-        unanswered <= ASKED_MAX * NODES.length,
-        `${peer} was silent, and ${unanswered} questions piled up`,
-      );
+      mustBeAtMost(unanswered, ASKED_MAX * NODES.length, `${peer} was silent, and the open requests were`);
       silent.delete(peer);
     }
     await pass(pick(WORK_MS_MAX));

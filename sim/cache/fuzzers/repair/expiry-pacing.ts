@@ -5,6 +5,7 @@
 import { createShortSteps } from "../../../../src/replication/repair/short-steps.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
+import { mustBeAtMost } from "../harness/checks.ts";
 import { FakeReplicas } from "./fake-replicas.ts";
 import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -36,10 +37,7 @@ export function checkPurgePacing(pick: RandomInt): Promise<string | null> {
     // two purges them.
     await pass(3 * TIMING.expiryMs + STEPS_MS);
     must(held.size === 0, `${KEYS.length} records had ended, and ${held.size} were left after three rounds`);
-    must(
-      longestTurnMs() <= TURN_MS_MAX,
-      `a node dropped ended records, and one turn took ${longestTurnMs()} ms`,
-    );
+    mustBeAtMost(longestTurnMs(), TURN_MS_MAX, "a node dropped ended records, and its longest turn was");
   });
 }
 

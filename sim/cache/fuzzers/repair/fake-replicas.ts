@@ -1,10 +1,10 @@
 /** Fake replicas that a node asks to confirm tombstones before purging them. They record their confirmations, and check each purge. */
-import { isDeepStrictEqual } from "node:util";
 import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import type { SettleRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { SELF, type FakePeerStage } from "../harness/fake-peers.ts";
+import { mustBe } from "../harness/checks.ts";
 import { headOf } from "./fake-messages.ts";
 
 /** How a replica responds to one request to confirm tombstones. */
@@ -95,11 +95,7 @@ export class FakeReplicas {
     );
     return request.records.map((sent) => {
       const record = this.held.get(sent.key);
-      const isHeld = record !== undefined && isDeepStrictEqual(sent, { ...record, value: null });
-      must(
-        isHeld,
-        `the node held ${JSON.stringify(record)}, and asked ${replica} to hold ${JSON.stringify(sent)}`,
-      );
+      mustBe(sent, record && { ...record, value: null }, `the node asked ${replica} to hold`);
       must(
         this.othersOf(sent.key).includes(replica),
         `the node asked ${replica} to hold "${sent.key}", which it does not own`,

@@ -2,13 +2,13 @@
  * A node must ping every peer in every round, and count only the first outcome per peer and round. Its events and state must
  * reflect exactly that, even while peers come and go and the wall clock steps.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { CacheEvent } from "../../../../src/index.ts";
 import { createNodeHealth } from "../../../../src/base/observe/node-health.ts";
 import { newNode, type NodeInfo } from "../../../../src/base/state.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { headOf } from "./fake-messages.ts";
 
 const MEMBERS = ["b", "c"];
@@ -144,9 +144,6 @@ function conclude(
       cache.getStateSnapshot().nodes.get(nodeId),
     ];
     const wanted = [checked, nodes.get(nodeId)];
-    must(
-      isDeepStrictEqual(found, wanted),
-      `${heard}, the node said ${JSON.stringify(found)}, and not ${JSON.stringify(wanted)}`,
-    );
+    mustBe(found, wanted, `${heard}, the node said`);
   }
 }

@@ -9,6 +9,7 @@ import { hasRecord } from "../harness/node-states.ts";
 import { FIVE, keysOf, TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { recordOf } from "./fake-messages.ts";
 
 const KEYS = keysOf(12);
@@ -66,8 +67,5 @@ function mustBeTrue(
   const isWilling = !mustAccept || !lacking.some((key) => membership.mayHold(key));
   must(isWilling, `the node had room, and refused [${found}]`);
   const incarnation = reply.known.find(({ node }) => node === "c")?.incarnation ?? 1;
-  must(
-    incarnation === incarnations.latestOf("c"),
-    "the node vouched for records, and kept a restart to itself",
-  );
+  mustBe(incarnation, incarnations.latestOf("c"), "the node vouched for records, and told of c's life");
 }

@@ -1,9 +1,8 @@
 /** The statistics in the audit log must match what `getStats` returns at that moment. */
-import { isDeepStrictEqual } from "node:util";
-import { must } from "../../workload/api/api-call.ts";
 import { KEY, keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 export function checkLoggedStatistics(pick: RandomInt): Promise<string | null> {
   const statisticsMs = 100;
@@ -17,10 +16,7 @@ export function checkLoggedStatistics(pick: RandomInt): Promise<string | null> {
       await pass(statisticsMs + 1);
       const [entry, counted] = [cache.getAuditLog({ type: "stats.snapshot" }).at(-1), cache.getStats()];
       const logged = entry?.type === "cache.stats.snapshot" ? entry.stats : { hits: null };
-      must(
-        isDeepStrictEqual({ ...counted, ...logged }, counted),
-        `a node counted ${JSON.stringify(counted)}, and logged ${JSON.stringify(logged)}`,
-      );
+      mustBe({ ...counted, ...logged }, counted, "a node logged the statistics");
     }
   });
 }

@@ -1,5 +1,4 @@
 /** Checks every "pull", a copy of all of a peer's records, that the node reports as complete. */
-import { isDeepStrictEqual } from "node:util";
 import type { PullHost } from "../../../../src/replication/repair/pull-host.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
@@ -7,6 +6,7 @@ import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
 import type { Pulled } from "../../../../src/base/state.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
+import { mustBe } from "../harness/checks.ts";
 import { type Page, PAGE_MS_MAX, type FakePullSource } from "./fake-pull-source.ts";
 import type { FakePeerStage } from "../harness/fake-peers.ts";
 import type { RandomInt } from "../harness/random.ts";
@@ -18,10 +18,7 @@ export function mustHold({ kit }: FakePeerStage, records: readonly CacheRecord[]
   const lacking = records.find(
     ({ key, version }) => (kit.store.get(key)?.version.counter ?? 0) < version.counter,
   );
-  must(
-    lacking === undefined,
-    `the node said that it had all that the giver held, and lacked "${lacking?.key}"`,
-  );
+  mustBe(lacking, undefined, "the node said that it had all that the giver held, and lacked");
 }
 
 /** Builds the fake environment in which the node copies a peer's records. Its simulated disk is slow and sometimes fails. */
@@ -41,23 +38,11 @@ export function hostOf(pick: RandomInt, stage: FakePeerStage, giver: FakePullSou
     );
     must(isOne, "the node counted a pull during which the giver restarted or the members changed");
     mustHold(stage, first.held);
-    must(
-      isDeepStrictEqual(missing, first.reply.missing),
-      "the node did not count what the giver missed when a pull began",
-    );
-    must(
-      isDeepStrictEqual(known, last.reply.known),
-      "the node did not count the restarts that the giver knew of when a pull ended",
-    );
-    must(
-      isDeepStrictEqual(votes, last.reply.votes),
-      "the node did not take over what bound the giver as a voter",
-    );
+    mustBe(missing, first.reply.missing, "the node counted as missed by the giver when a pull began:");
+    mustBe(known, last.reply.known, "the node counted as known to the giver when a pull ended:");
+    mustBe(votes, last.reply.votes, "the node took over the giver's votes as");
     const wasEmpty = first.held.length + first.request.held.length === 0;
-    must(
-      (hadNothing === true) === wasEmpty,
-      `the node was wrong about whether both had nothing: it said ${hadNothing}`,
-    );
+    mustBe(hadNothing === true, wasEmpty, "whether the node said that both had nothing is");
     must(
       store.forgotten() >= (last.reply.forgotten ?? 0),
       "the node did not learn how much the giver had forgotten",

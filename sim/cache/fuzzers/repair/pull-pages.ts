@@ -2,7 +2,6 @@
  * When a peer asks a node for records, the node must respond with exactly those that the peer lacks, in pages that respect the
  * size limit. The reply must also say what the node itself has missed or purged.
  */
-import { isDeepStrictEqual } from "node:util";
 import { sizeOf } from "../../../../src/base/hooks.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { compareMaybeVersions } from "../../../../src/base/version.ts";
@@ -10,6 +9,7 @@ import { childPaths, ROOT } from "../../../../src/replication/quorum/merkle.ts";
 import type { Message, PullReply, RequestMessage, TreeReply } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
+import { mustBe } from "../harness/checks.ts";
 import { drawRecord, drawSizes, MIXED_KEYS, RANKS } from "./drawn-records.ts";
 import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
@@ -55,10 +55,7 @@ function createAsk({ kit, onSend, deliver }: FakePeerStage): Scene["ask"] {
     const reply = sent.pop() as PullReply | undefined;
     must(reply?.request === request, `the node did not answer a ${fields.type}`);
     const incarnation = reply?.known.find(({ node }) => node === "c")?.incarnation ?? 1;
-    must(
-      incarnation === kit.incarnations.latestOf("c"),
-      `the node answered a ${fields.type}, and kept a restart to itself`,
-    );
+    mustBe(incarnation, kit.incarnations.latestOf("c"), `the node's reply to a ${fields.type} had c's life`);
     return reply as Reply;
   };
 }
@@ -84,8 +81,7 @@ function pull(pick: RandomInt, scene: Scene): void {
     incarnations.toldTo(ASKER),
     Math.max(store.forgotten(), store.promisedUpTo()),
   ];
-  const reported = `the node told a puller ${JSON.stringify(found)} of what it missed, knew and had forgotten`;
-  must(isDeepStrictEqual(found, standing), `${reported}, and not ${JSON.stringify(standing)}`);
+  mustBe(found, standing, "of what it missed, knew and had forgotten, the node told a puller");
 }
 
 function fetchSome(pick: RandomInt, scene: Scene): void {
@@ -107,9 +103,7 @@ function compare(scene: Scene): void {
 }
 
 function mustGive(scene: Scene, page: PullReply, wanted: readonly CacheRecord[], what: string): void {
-  const [found, lacked] = [page.records, wanted].map((records) => records.map(({ key }) => key).join());
-  const problem = `the node answered ${what} up to ${page.coveredTo} with [${found}], and not [${lacked}]`;
-  must(isDeepStrictEqual(page.records, wanted), problem);
+  mustBe(page.records, wanted, `the node answered ${what} up to ${page.coveredTo} with`);
   const texts = page.records.map(({ key, value }) => key + (value ?? ""));
   mustFit(scene, texts, what);
 }

@@ -7,6 +7,7 @@ import { createPulls, type Pulls } from "../../../../src/replication/repair/pull
 import { takeAll } from "../../../../src/replication/repair/take-all.ts";
 import type { CacheRecord } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
+import { mustBe, mustBeAtMost } from "../harness/checks.ts";
 import { GIVER, PAGE_MS_MAX, type FakePullSource, fakePullSource } from "./fake-pull-source.ts";
 import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -37,10 +38,7 @@ export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
         { state: "waits", giveUp() {} },
       ];
       const onTaken = (): void => {
-        must(
-          waiter.state === "waits",
-          `the node said that it had all to a waiter that ${waiter.state === "told" ? "knew" : "gave up"}`,
-        );
+        mustBe(waiter.state, "waits", "the node said that it had all to a waiter in the state");
         mustHold(stage, held);
         waiter.state = "told";
       };
@@ -80,10 +78,7 @@ export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
       );
     }
     await mustEnd(stage, pulls, giver, waiting().length === 0 && pick(2) === 0);
-    must(
-      waiting().length === 0,
-      "the giver answered, and the node did not tell all who waited that it had all",
-    );
+    mustBe(waiting().length, 0, "the giver answered, and the number of waiters that were not told is");
   });
 }
 
@@ -97,10 +92,7 @@ function watchBeginnings({ nowMs, onSend }: FakePeerStage, pulls: Pulls): void {
     if (page.type !== "pull") return;
     if (page.after === null && page.request !== first.request)
       first = { request: page.request, sentMs: nowMs() };
-    must(
-      pulls.oldestMs() <= first.sentMs,
-      `a pull began at ${first.sentMs}, and the node said ${pulls.oldestMs()}`,
-    );
+    mustBeAtMost(pulls.oldestMs(), first.sentMs, "the node said that its pull began at");
   });
 }
 

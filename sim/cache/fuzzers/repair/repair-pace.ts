@@ -8,6 +8,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { FIVE, without } from "../harness/settings.ts";
 import { amongFakePeers, SELF, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe, mustBeAtMost } from "../harness/checks.ts";
 
 const PEERS = without(FIVE, SELF);
 const RETRY_MS = 40;
@@ -64,11 +65,7 @@ function createListen({ kit, nowMs, onSend, pass }: FakePeerStage): Listen {
 async function mustTakeTurns({ kit, nowMs }: FakePeerStage, listen: Listen): Promise<void> {
   const { others } = kit.membership;
   const turns = (await listen(others.length + 1)).filter(({ type }) => type === "tree").map(({ to }) => to);
-  const skipped = others.find((peer) => !turns.includes(peer));
-  must(
-    skipped === undefined,
-    `the node compared its records with [${turns.join()}], and not with ${skipped}`,
-  );
+  mustBe(without(others, ...turns), [], `the node compared its records with [${turns.join()}], and not with`);
   const sinceMs = kit.underWay.oldestMs();
   must(sinceMs <= nowMs(), `the node waited for comparisons, and told of work under way since ${sinceMs}`);
 }
@@ -86,14 +83,8 @@ async function mustHurry(
       .map(({ atMs }) => atMs);
     const waitsMs = timesMs.map((atMs, place) => (timesMs[place + 1] ?? nowMs()) - atMs);
     const what = `the node missed the records of ${giver}, and asked again after [${waitsMs.join()}] ms`;
-    must(
-      waitsMs.slice(0, 3).some((waitMs) => waitMs <= 2 * RETRY_MS),
-      what,
-    );
-    must(
-      waitsMs.every((waitMs) => waitMs <= repairMs / 2),
-      what,
-    );
+    mustBeAtMost(Math.min(...waitsMs.slice(0, 3)), 2 * RETRY_MS, `${what}; its shortest early wait was`);
+    mustBeAtMost(Math.max(...waitsMs), repairMs / 2, `${what}; its longest wait was`);
   }
 }
 
@@ -113,10 +104,7 @@ async function mustTend(
   const pulls = (await listen(2)).filter(({ type }) => type === "pull");
   const asked = others.filter((peer) => pulls.some(({ to }) => to === peer));
   const there = others.filter((peer) => !gone.includes(peer));
-  must(
-    asked.join() === there.join(),
-    `[${there.join()}] were there, and the node went on pulling from [${asked.join()}]`,
-  );
+  mustBe(asked, there, "some peers were gone, and the node went on pulling from");
   there.forEach(reset);
   await listen(others.length);
   must(

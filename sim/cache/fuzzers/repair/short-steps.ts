@@ -8,6 +8,7 @@ import { keysOf, QUIET, SOON_MS } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 /** The longest allowed step. The documentation says about 2 ms. */
 const STEP_MS_MAX = 4;
@@ -64,10 +65,7 @@ export function checkShortSteps(pick: RandomInt): Promise<string | null> {
         steps.end();
         must(shift.monoMs - sinceMs <= STEP_MS_MAX, `a step took ${shift.monoMs - sinceMs} ms`);
       }
-      must(
-        due.found.length === keys.length,
-        `round ${round} found ${due.found.length} of ${keys.length} records`,
-      );
+      mustBe(due.found.length, keys.length, `the number of records that round ${round} found was`);
       due.giveUp();
       spend(SOON_MS / 4);
     }

@@ -2,12 +2,12 @@
  * Each kind of background work must run at its own configured period. Whenever one fails, the node must report the failure,
  * restart it and report the restart, while the other kinds keep running.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { BackgroundWork } from "../../../../src/replication/repair/background.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { KEY, TTL_MS } from "../harness/settings.ts";
 import { amongFakePeers, type FakePeerStage } from "../harness/fake-peers.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 import { recordOf } from "./fake-messages.ts";
 
 const WORKS = ["expiry", "health", "statistics", "repair", "hints"] as const;
@@ -46,10 +46,7 @@ export function checkSupervisedWork(pick: RandomInt): Promise<string | null> {
       await within(RESTART_MS_MAX, () => reported.length >= 2 * failing.length);
       const wanted = failing.flatMap((work) => [`${work} failed`, `${work} restarted`]);
       const found = reported.splice(0);
-      must(
-        isDeepStrictEqual(found.toSorted(), wanted.toSorted()),
-        `${failing.join()} failed, and the node told of [${found.join()}]`,
-      );
+      mustBe(found.toSorted(), wanted.toSorted(), `${failing.join()} failed, and the node told of`);
     }
     await pass(Math.max(...PERIODS_MS) + 1);
     const idle = WORKS.find((work) => nowMs() - (lastMs.get(work) ?? -Infinity) > periods[work]);

@@ -4,15 +4,13 @@
  */
 import { mergeVotes } from "../../../../src/replication/membership/agreement.ts";
 import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
-import type { Member } from "../../../../src/base/configuration.ts";
 import type { Membership } from "../../../../src/replication/membership/membership.ts";
 import type { Pulled } from "../../../../src/base/state.ts";
-
+import { idsOf } from "../membership/member-parts.ts";
 export const SELF = "a";
 
 type Group = readonly string[];
 
-const idsOf = (members: readonly Member[] | null): Group => (members ?? []).map(({ id }) => id);
 /**
  * Returns how many of a group's other nodes this node must contact to be sure of reaching one from every majority that included
  * this node.

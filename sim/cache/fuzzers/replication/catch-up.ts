@@ -12,7 +12,7 @@ import { createCatchUp } from "../../../../src/replication/quorum/catch-up.ts";
 import { createInitialState, type Pulled } from "../../../../src/base/state.ts";
 import { keysOf } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { CatchUpModel, SELF } from "./catch-up-model.ts";
 import { Steps } from "../../../../src/base/steps.ts";
 

@@ -6,7 +6,7 @@ import type { Cache } from "../../../../src/index.ts";
 import { keysOf, QUIET } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 
 const STORIES = 6;
 const TTL_MS = 200;

@@ -15,7 +15,7 @@ import { START_MS } from "../harness/virtual-time.ts";
 import { KEY, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, type TimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { ASKED, FOLLOWER, Replica, PRIMARY, SUCCESSOR } from "./fake-follower.ts";
 
 const STEPS = 40;

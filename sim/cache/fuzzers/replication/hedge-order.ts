@@ -6,7 +6,7 @@ import { createHedging } from "../../../../src/replication/quorum/hedging.ts";
 import { createInitialState } from "../../../../src/base/state.ts";
 import { FIVE } from "../harness/settings.ts";
 import { shuffled, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 
 const [SELF, ...PEERS] = FIVE as [string, ...string[]];
 const FIRST = { incarnation: 1, mustCatchUp: false, replication: 3, configuration: firstConfiguration([]) };

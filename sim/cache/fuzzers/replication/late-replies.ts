@@ -7,9 +7,9 @@ import { createLateAnswers } from "../../../../src/replication/quorum/late-answe
 import type { QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { AskingNode } from "./asking-node.ts";
 import { MOVED_ON } from "./drawn-requests.ts";
-import { mustMatch } from "./expected.ts";
 
 const PEERS = ["b", "c", "d"];
 const PATIENCE_MS = 10;

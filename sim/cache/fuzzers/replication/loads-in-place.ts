@@ -6,7 +6,7 @@ import { keysOf, TTL_MS, QUIET } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, type TimedCluster } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 
 const STORIES = 8;
 const SOON_MS = 20;

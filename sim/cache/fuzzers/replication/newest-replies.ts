@@ -4,7 +4,7 @@ import { newestRecord } from "../../../../src/replication/quorum/newest-answer.t
 import type { ReplyMessage } from "../../../../src/base/messages.ts";
 import { KEY } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 
 const REPLICAS = 5;
 const HEAD = { incarnation: 1, request: 1, requester: 1, known: [] };

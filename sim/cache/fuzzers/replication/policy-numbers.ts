@@ -5,7 +5,7 @@ import { resolveParameters } from "../../../../src/base/policy-parameters.ts";
 import type { Policy } from "../../../../src/policies/policy.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 
 const REPLICAS_MAX = 7;
 const PERCENT_MAX = 100;

@@ -5,9 +5,9 @@
 import { type Granted, QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { AskingNode, SELF } from "./asking-node.ts";
 import { type Question, QUESTIONS } from "./drawn-requests.ts";
-import { mustMatch } from "./expected.ts";
 import { QuorumModel } from "./quorum-model.ts";
 import { askSelf, type Calling, drawReplicas, drawStep, mayRestart } from "./quorum-steps.ts";
 

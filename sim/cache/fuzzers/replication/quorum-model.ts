@@ -3,9 +3,9 @@ import type { Owners } from "../../../../src/base/configuration.ts";
 import type { QuorumCall, QuorumCallEnd } from "../../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../../src/base/messages.ts";
 import type { RandomInt } from "../harness/random.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { type AskingNode, SELF } from "./asking-node.ts";
 import type { DrawnReply } from "./drawn-requests.ts";
-import { mustMatch } from "./expected.ts";
 
 export class QuorumModel {
   end: QuorumCallEnd | null = null;

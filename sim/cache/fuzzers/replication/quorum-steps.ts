@@ -3,9 +3,9 @@ import type { Owners } from "../../../../src/base/configuration.ts";
 import type { QuorumCall } from "../../../../src/replication/quorum/quorum-call.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { type AskingNode, SELF } from "./asking-node.ts";
 import { MOVED_ON, type Question } from "./drawn-requests.ts";
-import { mustMatch } from "./expected.ts";
 import type { QuorumModel } from "./quorum-model.ts";
 
 const NODES = [SELF, "b", "c", "d", "e", "f"];

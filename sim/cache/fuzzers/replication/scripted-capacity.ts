@@ -3,7 +3,7 @@ import { IndeterminateError, StoreFullError, UnavailableError } from "../../../.
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 import {
   closeVersions,
   compareRecords,

@@ -7,8 +7,8 @@ import { formatVersion } from "../../../../src/base/version.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { drawReading, mayReadAgain, presentAt, type Reading } from "./drawn-reading.ts";
-import { mustMatch } from "./expected.ts";
 import {
   compareRecords,
   eventsOf,

@@ -4,7 +4,7 @@
  */
 import { IndeterminateError } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { give, namesOf, type ReplicationScene, SETTLED_MS, STAMPS_PER_MS } from "./scene.ts";
 import { requireRefusals } from "./scripted-capacity.ts";
 

@@ -15,7 +15,7 @@ import { createSharedTrees } from "../../../../src/replication/quorum/shared-tre
 import { createInitialState, recordsOf } from "../../../../src/base/state.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { keysOf } from "../harness/settings.ts";
-import { mustMatch } from "./expected.ts";
+import { mustMatch } from "../harness/checks.ts";
 import { power } from "../../../engine/kernel/power.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { createMerkleTree, keysAt } from "../harness/merkle-trees.ts";

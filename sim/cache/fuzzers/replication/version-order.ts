@@ -5,6 +5,7 @@ import { createRevisions } from "../../../../src/replication/quorum/revisions.ts
 import { must } from "../../workload/api/api-call.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBe } from "../harness/checks.ts";
 
 const STEPS = 30;
 const COUNTER = 7;
@@ -73,10 +74,7 @@ export function tryStamps(pick: RandomInt): void {
     const limit = (Math.floor(nowMs + backMs) + aheadMsMax + 1) * STAMPS_PER_MS;
     const other = oneOf(pick, [limit, limit, highest, limit - STAMPS_PER_MS]) + pick(3) - 1;
     const isRight = other < limit || other <= highest;
-    must(
-      stamps.observe(other) === isRight,
-      `a clock ${isRight ? "refused" : "took"} ${other}, where its limit is ${limit} and it had ${highest}`,
-    );
+    mustBe(stamps.observe(other), isRight, `whether a clock at ${highest} of ${limit} took ${other} is`);
     if (isRight) highest = Math.max(highest, other);
     for (let count = pick(3); count > 0; count--) {
       const [stamp, least] = [stamps.next(), Math.max(highest + 1, Math.floor(nowMs) * STAMPS_PER_MS)];

@@ -2,11 +2,12 @@
  * With relative TTLs, a node converts every time in a message to its own clock, and changes nothing else. For any drift within
  * the limit, nothing may expire later than at the sender, or earlier than `docs/cache/operations.md` allows.
  */
-import { isDeepStrictEqual } from "node:util";
 import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
 import type { Message } from "../../../../src/base/messages.ts";
 import { drawMessage } from "../components/drawn-messages.ts";
-import { must, problemOf } from "../../workload/api/api-call.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { playTimes } from "../harness/stories.ts";
+import { mustBe } from "../harness/checks.ts";
 import { createEnd, type LinkEnd, INCARNATION, MILLION } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -23,12 +24,7 @@ interface Side extends LinkEnd {
 }
 
 export function checkTimeConversion(pick: RandomInt): string | null {
-  try {
-    for (let story = 0; story < STORIES; story++) tryClocks(pick, oneOf(pick, [0, 1000, 50_000]));
-    return null;
-  } catch (error) {
-    return problemOf(error);
-  }
+  return playTimes(STORIES, () => tryClocks(pick, oneOf(pick, [0, 1000, 50_000])));
 }
 
 function tryClocks(pick: RandomInt, ppm: number): void {
@@ -47,10 +43,7 @@ function tryClocks(pick: RandomInt, ppm: number): void {
   }
 
   const store: Message = { ...PING, type: "store", record: recordOf("key", 1, "1", 0) };
-  must(
-    carry(receiver, sender, store, pick(50)) === "clock",
-    "a node took a deadline from a peer that did not know its clock",
-  );
+  mustBe(carry(receiver, sender, store, pick(50)), "clock", "a deadline from an unknown clock gave");
   must(
     carry(sender, receiver, store, 0) !== "clock",
     "a node learnt nothing from the stamp of a message that it refused",
@@ -74,7 +67,7 @@ function tryClocks(pick: RandomInt, ppm: number): void {
       return 0;
     });
     const wanted = withTimes(sender.plain.decode(sender.plain.encode(sent)), () => 0);
-    must(isDeepStrictEqual(read, wanted), `a node changed more of a ${sent.type} than its times`);
+    mustBe(read, wanted, `apart from its times, a node read a ${sent.type} as`);
   }
 }
 

@@ -3,11 +3,12 @@
  * and learn nothing from it. It must accept a valid frame at any buffer offset, and send each peer the best known offset of that
  * peer's clock.
  */
-import { isDeepStrictEqual } from "node:util";
 import { readStamp, type Stamp, STAMP_BYTES, stamped, withoutStamp } from "../../../../src/wire/stamp.ts";
 import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
 import { WIRE_VERSION } from "../../../../src/wire/codec.ts";
-import { must, problemOf } from "../../workload/api/api-call.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { playTimes } from "../harness/stories.ts";
+import { mustBe } from "../harness/checks.ts";
 import { createEnd, type LinkEnd, INCARNATION, MILLION, PEERS } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -26,41 +27,33 @@ export function checkStampedFrames(pick: RandomInt): string | null {
   const ppm = oneOf(pick, [0, 1000, 50_000]);
   const [end, slowest] = [createEnd(pick, ppm), (MILLION - ppm) / (MILLION + ppm)];
   const known = new Map<string, { readonly incarnation: number; readonly aheadMs: number }>();
-  try {
-    for (let step = 0; step < STEPS; step++) {
-      end.clock.nowMs += pick(1000);
-      const [peer, incarnation, sentMs] = [
-        oneOf(pick, PEERS),
-        1 + pick(2 + (step >> 3)),
-        end.clock.nowMs + pick(2000),
-      ];
-      mustRefuse(pick, end, peer, incarnation);
-      mustTake(pick, end, peer, incarnation, sentMs);
-      const [before, aheadMs] = [known.get(peer), sentMs - slowest * end.clock.nowMs];
-      if (
-        before === undefined ||
-        incarnation > before.incarnation ||
-        (incarnation === before.incarnation && aheadMs > before.aheadMs)
-      )
-        known.set(peer, { incarnation, aheadMs });
-      const to = oneOf(pick, PEERS);
-      const { sentMs: reportedMs, receiver } = mustPass(pick, end, to);
-      const lossMs = (known.get(to)?.aheadMs ?? 0) - (receiver?.aheadMs ?? 0);
-      const isBest =
-        receiver?.incarnation === known.get(to)?.incarnation && lossMs >= 0 && lossMs <= 2 * TICK_MS;
-      must(
-        isBest,
-        `a node knew ${JSON.stringify(known.get(to))} of a peer's clock, and told it ${JSON.stringify(receiver)}`,
-      );
-      must(
-        reportedMs === end.clock.nowMs,
-        `a node stamped a frame with ${reportedMs} when its clock showed ${end.clock.nowMs}`,
-      );
-    }
-    return null;
-  } catch (error) {
-    return problemOf(error);
-  }
+  return playTimes(STEPS, (step) => {
+    end.clock.nowMs += pick(1000);
+    const [peer, incarnation, sentMs] = [
+      oneOf(pick, PEERS),
+      1 + pick(2 + (step >> 3)),
+      end.clock.nowMs + pick(2000),
+    ];
+    mustRefuse(pick, end, peer, incarnation);
+    mustTake(pick, end, peer, incarnation, sentMs);
+    const [before, aheadMs] = [known.get(peer), sentMs - slowest * end.clock.nowMs];
+    if (
+      before === undefined ||
+      incarnation > before.incarnation ||
+      (incarnation === before.incarnation && aheadMs > before.aheadMs)
+    )
+      known.set(peer, { incarnation, aheadMs });
+    const to = oneOf(pick, PEERS);
+    const { sentMs: reportedMs, receiver } = mustPass(pick, end, to);
+    const lossMs = (known.get(to)?.aheadMs ?? 0) - (receiver?.aheadMs ?? 0);
+    const isBest =
+      receiver?.incarnation === known.get(to)?.incarnation && lossMs >= 0 && lossMs <= 2 * TICK_MS;
+    must(
+      isBest,
+      `a node knew ${JSON.stringify(known.get(to))} of a peer's clock, and told it ${JSON.stringify(receiver)}`,
+    );
+    mustBe(reportedMs, end.clock.nowMs, "a node stamped a frame with the time");
+  });
 }
 
 /** Checks that damaged frames are rejected. They claim a clock far ahead, which later checks would notice if the node believed it. */
@@ -80,10 +73,7 @@ function mustRefuse(pick: RandomInt, { plain, hear }: LinkEnd, peer: string, inc
   ] as const;
   for (const [kind, bytes] of damaged) {
     const found = hear(peer, bytes);
-    must(
-      found === kind,
-      `a node had to refuse a frame as "${kind}", and made ${JSON.stringify(found)} of it`,
-    );
+    mustBe(found, kind, "a damaged frame gave");
   }
 }
 
@@ -112,10 +102,7 @@ function mustTake(
     stamped(frame, { sentMs, receiver: { incarnation: incarnationNumber, aheadMs: pick(3 * MILLION) } }),
   );
   if (incarnationNumber !== INCARNATION)
-    return must(
-      read === "clock",
-      `a node took a deadline for another of its lives as ${JSON.stringify(read)}`,
-    );
+    return mustBe(read, "clock", "a deadline for another incarnation of the node gave");
   const isInTime =
     typeof read === "object" && read?.type === "store" && read.record.expireAtMs <= clock.nowMs + leftMs;
   must(isInTime, `at ${clock.nowMs}, a node took a value for ${leftMs} ms as ${JSON.stringify(read)}`);
@@ -134,9 +121,6 @@ function mustPass(pick: RandomInt, { plain, codec, say }: LinkEnd, to: string): 
     WIRE_VERSION + pick(2),
   ] as const;
   const sent = say(to, codec.encode(...said));
-  must(
-    isDeepStrictEqual([...withoutStamp(sent)], [...plain.encode(...said)]),
-    `a stamp changed the frame of ${JSON.stringify(said)}`,
-  );
+  mustBe([...withoutStamp(sent)], [...plain.encode(...said)], `a stamp left of ${JSON.stringify(said)}`);
   return readStamp(sent);
 }

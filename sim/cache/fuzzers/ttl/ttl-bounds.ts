@@ -12,6 +12,7 @@ import {
 } from "../../../../src/storage/ttl/ttl-clock.ts";
 import { shifted } from "../harness/skew.ts";
 import { START_MS } from "../harness/virtual-time.ts";
+import { playTimes } from "../harness/stories.ts";
 import { MILLION } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { power } from "../../../engine/kernel/power.ts";
@@ -22,11 +23,7 @@ const YEAR_MS = 31_557_600_000;
 const TRANSFERS_MAX = 50;
 
 export function checkCountedTtls(pick: RandomInt): string | null {
-  for (let story = 0; story < STORIES; story++) {
-    const problem = tryWall(pick) ?? tryDrift(pick) ?? tryForever(pick);
-    if (problem !== null) return problem;
-  }
-  return null;
+  return playTimes(STORIES, () => tryWall(pick) ?? tryDrift(pick) ?? tryForever(pick));
 }
 
 function createTime() {

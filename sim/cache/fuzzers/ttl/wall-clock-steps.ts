@@ -10,6 +10,7 @@ import { START_MS } from "../harness/virtual-time.ts";
 import { keysOf } from "../harness/settings.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { playTimes } from "../harness/stories.ts";
 
 const KEYS = keysOf(3);
 const STEPS = 60;
@@ -33,11 +34,7 @@ function createWall() {
 }
 
 export function checkWallClockSteps(pick: RandomInt): string | null {
-  for (let story = 0; story < STORIES; story++) {
-    const problem = tryEnds(pick) ?? tryWatches(pick);
-    if (problem !== null) return problem;
-  }
-  return null;
+  return playTimes(STORIES, () => tryEnds(pick) ?? tryWatches(pick));
 }
 
 /** A record and its expected expiry according to the current wall clock. */

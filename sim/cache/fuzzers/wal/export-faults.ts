@@ -3,10 +3,11 @@ import type { Clock } from "@phyxius/clock";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
-import { type Cache, createCache, DiskError, InvalidArgumentError } from "../../../../src/index.ts";
+import { type Cache, createCache, DiskError } from "../../../../src/index.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { mustBeInvalid } from "../harness/checks.ts";
 import { DISK_FULL_CODES, FaultyComputer } from "./faulty-computer.ts";
 
 const FOLDER = "/backups";
@@ -87,7 +88,6 @@ async function refuseDamaged(pick: RandomInt, computer: Computer, cache: Cache):
   const file = await computer.open(FILE, "w+");
   await file.writeFile(damaged);
   const { error } = await endOf(cache.importFrom(FILE));
-  const isRefused = error instanceof InvalidArgumentError && error.code === "invalid-snapshot";
-  must(isRefused, `the import of a file with ${damage} ended with ${String(error)}`);
+  mustBeInvalid(error, "invalid-snapshot", `the import of a file with ${damage}`);
   must(cache.getStateSnapshot().records.size === 0, `a value was stored from a file with ${damage}`);
 }

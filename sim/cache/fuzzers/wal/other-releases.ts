@@ -15,6 +15,7 @@ import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { computerOf } from "../../adapter/simulated-computer.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
+import { mustBe } from "../harness/checks.ts";
 import { systemError } from "./faulty-computer.ts";
 import { firstIncarnationState, recordOf } from "./entries.ts";
 import { runStories } from "../harness/stories.ts";
@@ -122,10 +123,7 @@ async function failToOpen(computer: Computer, trail: string[]): Promise<void> {
       readLog(createDiskOn({ ...computer, open }, FOLDER, 100), createLogFormat()),
     );
     const problem = error instanceof DiskError ? error.message : String(value?.problem);
-    must(
-      value?.status === (code === "EIO" ? "damaged" : undefined),
-      `it was found ${value?.status ?? problem}`,
-    );
+    mustBe(value?.status, code === "EIO" ? "damaged" : undefined, `after "${problem}", it was found`);
     must(
       problem.includes(code) && problem.includes(FOLDER.slice(1)),
       `the problem was given as "${problem}"`,

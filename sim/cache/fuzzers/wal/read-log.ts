@@ -3,7 +3,6 @@
  * votes for those records. A tail torn by a crash counts as whole, and any other corruption as damaged. Either way, earlier
  * entries are kept.
  */
-import { isDeepStrictEqual } from "node:util";
 import { type Disk, UnopenedError } from "../../../../src/storage/wal/disk.ts";
 import { createLogFormat, type IncarnationState } from "../../../../src/storage/wal/log-format.ts";
 import { type FoundLog, readLog } from "../../../../src/storage/wal/read-log.ts";
@@ -11,6 +10,7 @@ import { signOf } from "../../../../src/storage/wal/vote-log.ts";
 import { type CacheRecord, isNewer } from "../../../../src/base/record.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
+import { mustBe } from "../harness/checks.ts";
 import {
   epochOf,
   firstIncarnationState,
@@ -121,10 +121,9 @@ function drawEnding(pick: RandomInt): readonly [name: string, tail: Uint8Array, 
 }
 
 function requireContent(found: FoundLog, { incarnationState, records, votes }: Journal): void {
-  must(isDeepStrictEqual(found.life, incarnationState), `its life was read as ${JSON.stringify(found.life)}`);
-  const held = [...found.records.values()].map(textOf).join();
-  must(isDeepStrictEqual(new Map(found.records), records), `its records were read as [${held}]`);
-  must(isDeepStrictEqual(found.votes, votes), `its votes were read as [${[...found.votes].join()}]`);
+  mustBe(found.life, incarnationState, "its life was read as");
+  mustBe(new Map(found.records), records, "its records were read as");
+  mustBe(found.votes, votes, "its votes were read as");
 }
 
 /** An unreadable block must count as damage, as it may hold acknowledged writes. A file that cannot be opened must throw instead. */

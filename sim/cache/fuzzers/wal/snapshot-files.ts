@@ -2,7 +2,6 @@
  * A snapshot must read back unchanged with any chunk size, even after an editor has saved it. Writing one must replace only the
  * file that the path resolves to. An unreadable file must cause a `DiskError`, and must not stay open.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import {
@@ -10,9 +9,10 @@ import {
   type SnapshotEntry,
   writeSnapshot,
 } from "../../../../src/storage/wal/snapshot-format.ts";
-import { DiskError, InvalidArgumentError, StoppedError } from "../../../../src/index.ts";
+import { DiskError, StoppedError } from "../../../../src/index.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
+import { mustBe, mustBeInvalid } from "../harness/checks.ts";
 import { intercepted, systemError, FaultyComputer } from "./faulty-computer.ts";
 import { runStories } from "../harness/stories.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -61,7 +61,7 @@ export function checkSnapshotFiles(pick: RandomInt): Promise<string | null> {
     trail.push(name);
     await faultless.writeFile(FILE, edit(await faultless.readFile(FILE, "utf8")));
     const found = await story.read(FILE);
-    must(isDeepStrictEqual(found, entries), `${JSON.stringify(entries)} became ${JSON.stringify(found)}`);
+    mustBe(found, entries, "its values were read as");
     await failToRead(story);
     must(faultless.countOpen() === 0, "a file stayed open");
   });
@@ -116,8 +116,7 @@ async function failToWrite({ pick, machine: { faultless }, trail, write }: Story
   trail.push("exports that fail");
   const noFile = oneOf(pick, [FOLDER, SOCKET]);
   const { error } = await endOf(write(noFile, []));
-  const isRefused = error instanceof InvalidArgumentError && error.code === "invalid-snapshot";
-  must(isRefused, `the export to ${noFile} ended with ${String(error)}`);
+  mustBeInvalid(error, "invalid-snapshot", `the export to ${noFile}`);
   const failure = oneOf(pick, [new StoppedError(), new RangeError("no more values")]);
   const stopped = await endOf(write(FILE, [drawEntry(pick)], failure));
   must(
