@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { findFailure, fuzz } from "./runner/fuzz.ts";
-import { LOADING_FUZZERS } from "../../sim/cache/fuzzers/loading/index.ts";
+import * as LOADING_FUZZERS from "../../sim/cache/fuzzers/loading/index.ts";
 import { amount } from "../support/depth.ts";
 
 fuzz(LOADING_FUZZERS, amount(1, 2));

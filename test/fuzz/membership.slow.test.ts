@@ -1,5 +1,5 @@
 import { fuzz } from "./runner/fuzz.ts";
-import { MEMBERSHIP_FUZZERS } from "../../sim/cache/fuzzers/membership/index.ts";
+import * as MEMBERSHIP_FUZZERS from "../../sim/cache/fuzzers/membership/index.ts";
 import { amount } from "../support/depth.ts";
 
 fuzz(MEMBERSHIP_FUZZERS, amount(1, 2));

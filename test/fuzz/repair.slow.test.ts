@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { createPick } from "../../sim/cache/workload/api/api-call.ts";
 import { fuzz } from "./runner/fuzz.ts";
 import { checkIdleNodes } from "../../sim/cache/fuzzers/repair/idle-timers.ts";
-import { REPAIR_FUZZERS } from "../../sim/cache/fuzzers/repair/index.ts";
+import * as REPAIR_FUZZERS from "../../sim/cache/fuzzers/repair/index.ts";
 import { amount } from "../support/depth.ts";
 
 fuzz(REPAIR_FUZZERS, amount(1, 2));

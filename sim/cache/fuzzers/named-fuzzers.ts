@@ -4,16 +4,16 @@ import { DEFAULT_EDGES, type FuzzerName } from "../workload/fuzzer-names.ts";
 import { oneOf, type RandomInt } from "./harness/random.ts";
 import type { Fuzzer } from "./harness/fuzzer.ts";
 import { START_MS } from "./harness/virtual-time.ts";
-import { REPAIR_FUZZERS } from "./repair/index.ts";
-import { API_FUZZERS } from "./api/index.ts";
-import { WAL_FUZZERS } from "./wal/index.ts";
-import { LOADING_FUZZERS } from "./loading/index.ts";
-import { MEMBERSHIP_FUZZERS } from "./membership/index.ts";
-import { NEAR_FUZZERS } from "./near/index.ts";
-import { PAXOS_FUZZERS } from "./paxos/index.ts";
-import { PRIMARY_FUZZERS } from "./primary/index.ts";
-import { REPLICATION_FUZZERS } from "./replication/index.ts";
-import { TTL_FUZZERS } from "./ttl/index.ts";
+import * as REPAIR_FUZZERS from "./repair/index.ts";
+import * as API_FUZZERS from "./api/index.ts";
+import * as WAL_FUZZERS from "./wal/index.ts";
+import * as LOADING_FUZZERS from "./loading/index.ts";
+import * as MEMBERSHIP_FUZZERS from "./membership/index.ts";
+import * as NEAR_FUZZERS from "./near/index.ts";
+import * as PAXOS_FUZZERS from "./paxos/index.ts";
+import * as PRIMARY_FUZZERS from "./primary/index.ts";
+import * as REPLICATION_FUZZERS from "./replication/index.ts";
+import * as TTL_FUZZERS from "./ttl/index.ts";
 
 export const NAMED_FUZZERS: Readonly<Record<FuzzerName, Fuzzer>> = {
   ...REPAIR_FUZZERS,

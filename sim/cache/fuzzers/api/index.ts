@@ -1,61 +1,34 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkAskedMembers } from "./ask-during-reconfiguration.ts";
-import { checkBatches, checkBatchDuringOutages } from "./batches.ts";
-import { checkInterruptedCalls } from "./interrupted-calls.ts";
-import { checkCallArguments } from "./call-arguments.ts";
-import { checkCutOffWriters, checkWritesOverCapacity } from "./concurrent-writes.ts";
-import { checkSingleNodeCalls, checkClusterCalls } from "./every-call.ts";
-import { checkSums } from "./increment.ts";
-import { checkLargeValues, checkOvertakenValues } from "./large-values.ts";
-import { checkPartitionedListing, checkListingDuringRebalance, checkHashCollisionPages } from "./listings.ts";
-import { checkJitter, checkPeeks, checkEventLoopYielding } from "./single-node-calls.ts";
-import { checkLongKeys } from "./long-keys.ts";
-import { checkLostNetworks } from "./network-loss.ts";
-import { checkManyKeys } from "./many-keys.ts";
-import { checkCountDuringRebalance } from "./count-during-reconfiguration.ts";
-import { checkNodeGuarantees } from "./guarantees.ts";
-import { checkPageSizes } from "./page-sizes.ts";
-import { checkPeerRequests } from "./ask.ts";
-import { checkRetryPhases } from "./retry-phases.ts";
-import { checkRetryWaits } from "./retry-backoff.ts";
-import { checkSilentReplicas } from "./silent-replicas.ts";
-import { checkExpiryDuringRead, checkDefaultDeadlines } from "./slow-replies.ts";
-import { checkPolicyExceptions } from "./policy-errors.ts";
-import { checkUnreadableValue } from "./unreadable-values.ts";
-import { checkValueTypesByMethod } from "./value-types.ts";
-
-export const API_FUZZERS = {
-  "asked-members": checkAskedMembers,
-  batches: checkBatches,
-  "broken-calls": checkInterruptedCalls,
-  "call-arguments": checkCallArguments,
-  "calls-alone": checkSingleNodeCalls,
-  "calls-together": checkClusterCalls,
-  "changing-silence": checkBatchDuringOutages,
-  "cut-off-pages": checkPartitionedListing,
-  "cut-off-writers": checkCutOffWriters,
-  jitter: checkJitter,
-  "large-values": checkLargeValues,
-  "late-hits": checkExpiryDuringRead,
-  "long-keys": checkLongKeys,
-  "lost-networks": checkLostNetworks,
-  "many-keys": checkManyKeys,
-  "moved-count": checkCountDuringRebalance,
-  "moved-pages": checkListingDuringRebalance,
-  "node-promises": checkNodeGuarantees,
-  "overtaken-values": checkOvertakenValues,
-  "page-sizes": checkPageSizes,
-  peeks: checkPeeks,
-  "program-questions": checkPeerRequests,
-  "retry-phases": checkRetryPhases,
-  "retry-waits": checkRetryWaits,
-  "silent-owners": checkSilentReplicas,
-  sums: checkSums,
-  "thrown-policies": checkPolicyExceptions,
-  "turns-of-others": checkEventLoopYielding,
-  "twin-keys": checkHashCollisionPages,
-  "unreadable-value": checkUnreadableValue,
-  "usual-deadlines": checkDefaultDeadlines,
-  "ways-of-values": checkValueTypesByMethod,
-  "writes-beyond-room": checkWritesOverCapacity,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkAskedMembers as "asked-members" } from "./ask-during-reconfiguration.ts";
+export { checkBatches as "batches" } from "./batches.ts";
+export { checkInterruptedCalls as "broken-calls" } from "./interrupted-calls.ts";
+export { checkCallArguments as "call-arguments" } from "./call-arguments.ts";
+export { checkSingleNodeCalls as "calls-alone" } from "./every-call.ts";
+export { checkClusterCalls as "calls-together" } from "./every-call.ts";
+export { checkBatchDuringOutages as "changing-silence" } from "./batches.ts";
+export { checkPartitionedListing as "cut-off-pages" } from "./listings.ts";
+export { checkCutOffWriters as "cut-off-writers" } from "./concurrent-writes.ts";
+export { checkJitter as "jitter" } from "./single-node-calls.ts";
+export { checkLargeValues as "large-values" } from "./large-values.ts";
+export { checkExpiryDuringRead as "late-hits" } from "./slow-replies.ts";
+export { checkLongKeys as "long-keys" } from "./long-keys.ts";
+export { checkLostNetworks as "lost-networks" } from "./network-loss.ts";
+export { checkManyKeys as "many-keys" } from "./many-keys.ts";
+export { checkCountDuringRebalance as "moved-count" } from "./count-during-reconfiguration.ts";
+export { checkListingDuringRebalance as "moved-pages" } from "./listings.ts";
+export { checkNodeGuarantees as "node-promises" } from "./guarantees.ts";
+export { checkOvertakenValues as "overtaken-values" } from "./large-values.ts";
+export { checkPageSizes as "page-sizes" } from "./page-sizes.ts";
+export { checkPeeks as "peeks" } from "./single-node-calls.ts";
+export { checkPeerRequests as "program-questions" } from "./ask.ts";
+export { checkRetryPhases as "retry-phases" } from "./retry-phases.ts";
+export { checkRetryWaits as "retry-waits" } from "./retry-backoff.ts";
+export { checkSilentReplicas as "silent-owners" } from "./silent-replicas.ts";
+export { checkSums as "sums" } from "./increment.ts";
+export { checkPolicyExceptions as "thrown-policies" } from "./policy-errors.ts";
+export { checkEventLoopYielding as "turns-of-others" } from "./single-node-calls.ts";
+export { checkHashCollisionPages as "twin-keys" } from "./listings.ts";
+export { checkUnreadableValue as "unreadable-value" } from "./unreadable-values.ts";
+export { checkDefaultDeadlines as "usual-deadlines" } from "./slow-replies.ts";
+export { checkValueTypesByMethod as "ways-of-values" } from "./value-types.ts";
+export { checkWritesOverCapacity as "writes-beyond-room" } from "./concurrent-writes.ts";

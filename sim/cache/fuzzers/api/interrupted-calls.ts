@@ -12,17 +12,14 @@ const STEPS_MAX = 12;
 export function checkInterruptedCalls(pick: RandomInt): Promise<string | null> {
   const drawMoment = (): number => ONE_WAY_MS * pick(1 + pick(STEPS_MAX));
   return withTrials(pick, async (draw) => {
-    for (let pauses = 0; pauses < PAUSES; pauses++) await standStill(await draw()(), drawMoment(), pick);
+    for (let pauses = 0; pauses < PAUSES; pauses++) await standStill(await draw()(), drawMoment());
     await stop(await draw()(), drawMoment());
   });
 }
 
 /** Jumps the clocks forward during a call, possibly by half a millisecond. A fractional remaining deadline must not be rejected. */
-async function standStill(
-  { cluster: { pass, shift }, cache, what, run, deadlineMs }: Trial,
-  afterMs: number,
-  pick: RandomInt,
-): Promise<void> {
+async function standStill({ cluster, cache, what, run, deadlineMs }: Trial, afterMs: number): Promise<void> {
+  const { pick, pass, shift } = cluster;
   const lostMs = oneOf(pick, [0.5, deadlineMs]);
   const jump = (): void => {
     shift.monoMs += lostMs;

@@ -2,7 +2,7 @@
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustBeAtMost } from "../harness/checks.ts";
+import { must } from "../../workload/api/api-call.ts";
 
 export function checkPageSizes(pick: RandomInt): Promise<string | null> {
   return inTimedCluster(pick, { policy: oneOf(pick, POLICIES) }, async ({ caches, pass }) => {
@@ -10,6 +10,9 @@ export function checkPageSizes(pick: RandomInt): Promise<string | null> {
     await Promise.all(keysOf(40).map((key) => cache.set(key, 1, TTL_MS)));
     await pass(10);
     const { keys } = await cache.listKeys({ count });
-    mustBeAtMost(keys.length, count * caches.length, `with a count of ${count}, the size of a page was`);
+    must(
+      keys.length <= count * caches.length,
+      `listKeys with a count of ${count} gave a page of ${keys.length} keys`,
+    );
   });
 }

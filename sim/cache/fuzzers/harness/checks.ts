@@ -60,11 +60,11 @@ export function mustMatch(done: string, seen: object, expected: object): void {
 
 /** @param call describes the call that ended with `error` */
 export function mustFailWith(error: unknown, expected: ErrorClass, call: string): void {
-  mustSatisfy(error instanceof expected, `${call} ended with`, String(error), expected.name);
+  must(error instanceof expected, `${call} ended with ${String(error)}; expected: ${expected.name}`);
 }
 
 /** Throws unless `error` is an `InvalidArgumentError` with this code. */
 export function mustBeInvalid(error: unknown, code: InvalidArgumentError["code"], call: string): void {
   const isRight = error instanceof InvalidArgumentError && error.code === code;
-  mustSatisfy(isRight, `${call} ended with`, String(error), code);
+  must(isRight, `${call} ended with ${String(error)}; expected: ${code}`);
 }

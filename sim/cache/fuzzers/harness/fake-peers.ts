@@ -30,6 +30,7 @@ export interface FakeOptions extends Omit<TestNodeOptions, "policy" | "connect">
 }
 
 export interface FakePeerStage extends VirtualTime {
+  readonly pick: RandomInt;
   readonly cache: Cache;
   readonly kit: BackgroundKit;
   readonly nowMs: () => number;
@@ -122,6 +123,7 @@ export async function amongFakePeers(
     cache.subscribe((event) => void (problem ??= failedByItself(event)));
     return {
       ...time,
+      pick,
       cache,
       kit,
       judged,

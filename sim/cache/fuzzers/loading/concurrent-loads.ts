@@ -9,7 +9,6 @@ import { hasRecord, named } from "../harness/node-states.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
 import { WITH_GUEST, GUEST } from "./places.ts";
 
 const OTHER = "other";
@@ -56,7 +55,10 @@ export function checkConcurrentLoads(pick: RandomInt): Promise<string | null> {
     for (const end of ends) {
       await end();
       const found = await oneOf(pick, caches).get<string>(key);
-      mustBe(found, value, `two loads began before ${writer.self} changed their key, and then it was`);
+      must(
+        found === value,
+        `two loads began before ${writer.self} made their key ${value}, and then it was ${found}`,
+      );
     }
   });
 }

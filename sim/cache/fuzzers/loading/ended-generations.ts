@@ -12,7 +12,6 @@ import { TTL_MS, keysOf } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const KEY = "value";
@@ -85,7 +84,10 @@ export function checkPartialClear(pick: RandomInt): Promise<string | null> {
         network.heal();
         network.cut([client.self], [away]);
         const found = await oneOf(pick, READS)(part());
-        mustBe(found, value, `a clearing reached only ${only}, a node changed a key, and it read`);
+        must(
+          found === value,
+          `a clearing reached only ${only}, a node wrote ${value}, and it read ${String(found)}`,
+        );
       }
     }
   });

@@ -1,80 +1,42 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkClearedVersions } from "./cleared-versions.ts";
-import { checkPartialClear, checkListedTags, checkTagAfterRead } from "./ended-generations.ts";
-import { checkLoadsWithNodesDown } from "./down-nodes.ts";
-import { checkLoadsWithReplicasDown } from "./down-replicas.ts";
-import { checkLateWritesAfterClear, checkSlowExport, checkIdenticalClears } from "./late-generations.ts";
-import { checkLoadBatches } from "./load-batches.ts";
-import { checkLoadCallers } from "./load-callers.ts";
-import { checkLoadQueueCosts, checkLoadQueues } from "./load-queues.ts";
-import { checkLoadSequences } from "./load-sequences.ts";
-import { checkLongLoadQueues } from "./long-queues.ts";
-import { checkManyTags } from "./many-tags.ts";
-import { checkExportAndImport } from "./export-import.ts";
-import { checkClearsWithNearCopies } from "./near-clearings.ts";
-import {
-  checkDeleteAfterTagDeletion,
-  checkReplacedTags,
-  checkRetaggedCounts,
-  checkSetAfterTagDeletion,
-} from "./overtaken-tags.ts";
-import { checkOvertakenGenerationReads } from "./overtaken-reads.ts";
-import { checkPerCallerDeadlines } from "./caller-deadlines.ts";
-import { checkConcurrentClears } from "./concurrent-clears.ts";
-import { checkConcurrentListings } from "./concurrent-listings.ts";
-import { checkConcurrentLoads } from "./concurrent-loads.ts";
-import { checkSecondCallers } from "./second-callers.ts";
-import { checkSharedLoadResults } from "./shared-loads.ts";
-import { checkSilentListings } from "./silent-listings.ts";
-import { checkSlowLoads } from "./slow-loads.ts";
-import { checkImportFaults } from "./import-faults.ts";
-import { checkLoadsWithoutLookup, checkLoaderTimeouts, checkBatchLoaderCall } from "./load-faults.ts";
-import { checkUnreadableGenerations, checkMissedClear } from "./unreadable-generations.ts";
-import { checkUnknownTags } from "./unknown-tags.ts";
-import { checkWaitingLoaders } from "./waiting-loaders.ts";
-import { checkWaitingReads } from "./waiting-reads.ts";
-import { checkWrongLoaders } from "./invalid-loaders.ts";
-
-export const LOADING_FUZZERS = {
-  "blind-loads": checkLoadsWithoutLookup,
-  "cleared-versions": checkClearedVersions,
-  "deleted-leftovers": checkDeleteAfterTagDeletion,
-  "gone-nodes": checkLoadsWithNodesDown,
-  "gone-owners": checkLoadsWithReplicasDown,
-  "half-clearing": checkPartialClear,
-  "late-answers": checkLateWritesAfterClear,
-  "line-costs": checkLoadQueueCosts,
-  "listed-tags": checkListedTags,
-  "load-batches": checkLoadBatches,
-  "load-callers": checkLoadCallers,
-  "load-ends": checkLoaderTimeouts,
-  "load-lines": checkLoadQueues,
-  "load-sequences": checkLoadSequences,
-  "long-lines": checkLongLoadQueues,
-  "many-tags": checkManyTags,
-  "moved-values": checkExportAndImport,
-  "near-clearings": checkClearsWithNearCopies,
-  "one-call-for-many": checkBatchLoaderCall,
-  "overtaken-questions": checkOvertakenGenerationReads,
-  "own-deadlines": checkPerCallerDeadlines,
-  "replaced-tags": checkReplacedTags,
-  "retagged-counts": checkRetaggedCounts,
-  "rival-clears": checkConcurrentClears,
-  "rival-listings": checkConcurrentListings,
-  "rival-loads": checkConcurrentLoads,
-  "second-callers": checkSecondCallers,
-  "shared-ends": checkSharedLoadResults,
-  "silent-listings": checkSilentListings,
-  "slow-export": checkSlowExport,
-  "slow-loads": checkSlowLoads,
-  "tag-after-read": checkTagAfterRead,
-  "taken-leftovers": checkSetAfterTagDeletion,
-  "troubled-imports": checkImportFaults,
-  "twin-clearings": checkIdenticalClears,
-  "unheard-clearing": checkMissedClear,
-  "unheard-generations": checkUnreadableGenerations,
-  "unknown-tags": checkUnknownTags,
-  "waiting-loaders": checkWaitingLoaders,
-  "waiting-reads": checkWaitingReads,
-  "wrong-loaders": checkWrongLoaders,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkLoadsWithoutLookup as "blind-loads" } from "./load-faults.ts";
+export { checkClearedVersions as "cleared-versions" } from "./cleared-versions.ts";
+export { checkDeleteAfterTagDeletion as "deleted-leftovers" } from "./overtaken-tags.ts";
+export { checkLoadsWithNodesDown as "gone-nodes" } from "./down-nodes.ts";
+export { checkLoadsWithReplicasDown as "gone-owners" } from "./down-replicas.ts";
+export { checkPartialClear as "half-clearing" } from "./ended-generations.ts";
+export { checkLateWritesAfterClear as "late-answers" } from "./late-generations.ts";
+export { checkLoadQueueCosts as "line-costs" } from "./load-queues.ts";
+export { checkListedTags as "listed-tags" } from "./ended-generations.ts";
+export { checkLoadBatches as "load-batches" } from "./load-batches.ts";
+export { checkLoadCallers as "load-callers" } from "./load-callers.ts";
+export { checkLoaderTimeouts as "load-ends" } from "./load-faults.ts";
+export { checkLoadQueues as "load-lines" } from "./load-queues.ts";
+export { checkLoadSequences as "load-sequences" } from "./load-sequences.ts";
+export { checkLongLoadQueues as "long-lines" } from "./long-queues.ts";
+export { checkManyTags as "many-tags" } from "./many-tags.ts";
+export { checkExportAndImport as "moved-values" } from "./export-import.ts";
+export { checkClearsWithNearCopies as "near-clearings" } from "./near-clearings.ts";
+export { checkBatchLoaderCall as "one-call-for-many" } from "./load-faults.ts";
+export { checkOvertakenGenerationReads as "overtaken-questions" } from "./overtaken-reads.ts";
+export { checkPerCallerDeadlines as "own-deadlines" } from "./caller-deadlines.ts";
+export { checkReplacedTags as "replaced-tags" } from "./overtaken-tags.ts";
+export { checkRetaggedCounts as "retagged-counts" } from "./overtaken-tags.ts";
+export { checkConcurrentClears as "rival-clears" } from "./concurrent-clears.ts";
+export { checkConcurrentListings as "rival-listings" } from "./concurrent-listings.ts";
+export { checkConcurrentLoads as "rival-loads" } from "./concurrent-loads.ts";
+export { checkSecondCallers as "second-callers" } from "./second-callers.ts";
+export { checkSharedLoadResults as "shared-ends" } from "./shared-loads.ts";
+export { checkSilentListings as "silent-listings" } from "./silent-listings.ts";
+export { checkSlowExport as "slow-export" } from "./late-generations.ts";
+export { checkSlowLoads as "slow-loads" } from "./slow-loads.ts";
+export { checkTagAfterRead as "tag-after-read" } from "./ended-generations.ts";
+export { checkSetAfterTagDeletion as "taken-leftovers" } from "./overtaken-tags.ts";
+export { checkImportFaults as "troubled-imports" } from "./import-faults.ts";
+export { checkIdenticalClears as "twin-clearings" } from "./late-generations.ts";
+export { checkMissedClear as "unheard-clearing" } from "./unreadable-generations.ts";
+export { checkUnreadableGenerations as "unheard-generations" } from "./unreadable-generations.ts";
+export { checkUnknownTags as "unknown-tags" } from "./unknown-tags.ts";
+export { checkWaitingLoaders as "waiting-loaders" } from "./waiting-loaders.ts";
+export { checkWaitingReads as "waiting-reads" } from "./waiting-reads.ts";
+export { checkWrongLoaders as "wrong-loaders" } from "./invalid-loaders.ts";

@@ -2,7 +2,7 @@
  * A batch call works on `concurrency` keys at a time, and starts none after its deadline. `getOrLoadMany` passes each missing key
  * to its loader once. It calls the loader when all keys are read, or a tenth of `loadMs` after the first miss.
  */
-import { type Cache, type KeyedOperations, type ManyOptions } from "../../../../src/index.ts";
+import type { Cache, KeyedOperations, ManyOptions } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
 import { must, entriesOf } from "../../workload/api/api-call.ts";
 import { named } from "../harness/node-states.ts";

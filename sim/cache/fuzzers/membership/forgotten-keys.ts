@@ -6,7 +6,6 @@ import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { hasRecord, votes, namesOf } from "../harness/node-states.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
 
 const CLUSTERS = [
   { nodes: ["a", "b", "c"], waitMs: 3000 },
@@ -48,7 +47,10 @@ export function checkForgottenKeys(pick: RandomInt): Promise<string | null> {
     const reader = oneOf(pick, [...kept, ...back]);
     for (const key of keys) {
       const [found, isLost] = [await reader.get<number>(key), lost.has(key)];
-      mustBe(found, isLost ? undefined : 1, `two nodes restarted empty, and "${key}" was`);
+      must(
+        found === (isLost ? undefined : 1),
+        `two nodes restarted empty, and "${key}" was ${found} though ${isLost ? "too few" : "enough"} remembered it`,
+      );
     }
   });
 }

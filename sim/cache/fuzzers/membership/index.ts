@@ -1,55 +1,29 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkEmptyStarts } from "./empty-starts.ts";
-import { checkCoordinatedChanges } from "./reconfiguration.ts";
-import { checkAwaitedVote, checkBareMajorityWrite, checkFiveNodeRestarts } from "./empty-voters.ts";
-import { checkForgottenKeys } from "./forgotten-keys.ts";
-import { checkPeerIncarnations } from "./incarnations.ts";
-import { checkLateCatchUpSource } from "./mutual-catch-up.ts";
-import { checkRemovedReadQuorum } from "./removed-readers.ts";
-import { checkIncarnationNumbers } from "./incarnation-numbers.ts";
-import { checkCoordinatorFailure } from "./coordinator-failure.ts";
-import { checkMalformedChanges } from "./malformed-changes.ts";
-import { checkMemberVotes } from "./member-votes.ts";
-import { checkMissedChanges } from "./missed-changes.ts";
-import { checkMovingKeys } from "./moving-keys.ts";
-import { checkOutvotedChange } from "./outvoted-changes.ts";
-import { checkLoneMember, checkOvertakenChange, checkOvertakenRead } from "./overtaken-members.ts";
-import { checkPlacedKeys } from "./placement.ts";
-import { checkChangedZones, checkPlannedMembers } from "./change-planning.ts";
-import { checkReturningReplicas } from "./returning-replicas.ts";
-import { checkRollCalls } from "./roll-calls.ts";
-import { checkSilentMembers } from "./silent-members.ts";
-import { checkSilentNodes } from "./silent-nodes.ts";
-import { checkStoppedChange } from "./stopped-changes.ts";
-import { checkMissedDecision } from "./unheard-decisions.ts";
-
-export const MEMBERSHIP_FUZZERS = {
-  arrivals: checkEmptyStarts,
-  "awaited-vote": checkAwaitedVote,
-  "changed-zones": checkChangedZones,
-  "conducted-changes": checkCoordinatedChanges,
-  "forgotten-keys": checkForgottenKeys,
-  "heard-lives": checkPeerIncarnations,
-  "late-giver": checkLateCatchUpSource,
-  "left-readers": checkRemovedReadQuorum,
-  "life-numbers": checkIncarnationNumbers,
-  "lone-member": checkLoneMember,
-  "lost-conductor": checkCoordinatorFailure,
-  "malformed-changes": checkMalformedChanges,
-  "member-votes": checkMemberVotes,
-  "missed-changes": checkMissedChanges,
-  "moving-keys": checkMovingKeys,
-  "outvoted-change": checkOutvotedChange,
-  "overtaken-change": checkOvertakenChange,
-  "overtaken-read": checkOvertakenRead,
-  "placed-keys": checkPlacedKeys,
-  "planned-members": checkPlannedMembers,
-  "rare-write": checkBareMajorityWrite,
-  "returning-owners": checkReturningReplicas,
-  "roll-calls": checkRollCalls,
-  "silent-members": checkSilentMembers,
-  "silent-nodes": checkSilentNodes,
-  "silent-of-five": checkFiveNodeRestarts,
-  "stopped-change": checkStoppedChange,
-  "unheard-decision": checkMissedDecision,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkEmptyStarts as "arrivals" } from "./empty-starts.ts";
+export { checkAwaitedVote as "awaited-vote" } from "./empty-voters.ts";
+export { checkChangedZones as "changed-zones" } from "./change-planning.ts";
+export { checkCoordinatedChanges as "conducted-changes" } from "./reconfiguration.ts";
+export { checkForgottenKeys as "forgotten-keys" } from "./forgotten-keys.ts";
+export { checkPeerIncarnations as "heard-lives" } from "./incarnations.ts";
+export { checkLateCatchUpSource as "late-giver" } from "./mutual-catch-up.ts";
+export { checkRemovedReadQuorum as "left-readers" } from "./removed-readers.ts";
+export { checkIncarnationNumbers as "life-numbers" } from "./incarnation-numbers.ts";
+export { checkLoneMember as "lone-member" } from "./overtaken-members.ts";
+export { checkCoordinatorFailure as "lost-conductor" } from "./coordinator-failure.ts";
+export { checkMalformedChanges as "malformed-changes" } from "./malformed-changes.ts";
+export { checkMemberVotes as "member-votes" } from "./member-votes.ts";
+export { checkMissedChanges as "missed-changes" } from "./missed-changes.ts";
+export { checkMovingKeys as "moving-keys" } from "./moving-keys.ts";
+export { checkOutvotedChange as "outvoted-change" } from "./outvoted-changes.ts";
+export { checkOvertakenChange as "overtaken-change" } from "./overtaken-members.ts";
+export { checkOvertakenRead as "overtaken-read" } from "./overtaken-members.ts";
+export { checkPlacedKeys as "placed-keys" } from "./placement.ts";
+export { checkPlannedMembers as "planned-members" } from "./change-planning.ts";
+export { checkBareMajorityWrite as "rare-write" } from "./empty-voters.ts";
+export { checkReturningReplicas as "returning-owners" } from "./returning-replicas.ts";
+export { checkRollCalls as "roll-calls" } from "./roll-calls.ts";
+export { checkSilentMembers as "silent-members" } from "./silent-members.ts";
+export { checkSilentNodes as "silent-nodes" } from "./silent-nodes.ts";
+export { checkFiveNodeRestarts as "silent-of-five" } from "./empty-voters.ts";
+export { checkStoppedChange as "stopped-change" } from "./stopped-changes.ts";
+export { checkMissedDecision as "unheard-decision" } from "./unheard-decisions.ts";

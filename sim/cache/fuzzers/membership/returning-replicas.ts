@@ -3,7 +3,7 @@ import { hasRecord, named } from "../harness/node-states.ts";
 import { keysOf, TTL_MS, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
+import { must } from "../../workload/api/api-call.ts";
 
 const NODES = ["a", "b", "c", "d"];
 const GRACE_MS = 4000;
@@ -45,7 +45,10 @@ export function checkReturningReplicas(pick: RandomInt): Promise<string | null> 
     for (const key of keys) {
       const found = await named(present, oneOf(pick, [returning, first])).get<string>(key, PATIENT);
       const isDeleted = deleted.includes(key);
-      mustBe(found, isDeleted ? undefined : "old", `${story}: "${key}" was`);
+      must(
+        found === (isDeleted ? undefined : "old"),
+        `${story}: "${key}" ${isDeleted ? "came back" : "was lost"}`,
+      );
     }
   });
 }

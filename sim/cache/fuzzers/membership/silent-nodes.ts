@@ -1,11 +1,12 @@
 /** Nodes start empty while others are unreachable. Checks when they proceed alone, and what happens when the others return. */
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
-import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
+import type { Cache } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
 import { holds, incarnationOf, votes } from "../harness/node-states.ts";
 import { createVirtualTime, type VirtualTime } from "../harness/virtual-time.ts";
 import { POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { createTestCluster } from "../harness/test-cluster.ts";
 
 const NODES = ["n1", "n2", "n3"];
 const VALUE = "value";
@@ -28,9 +29,10 @@ interface Scene extends VirtualTime {
 const hasValue = (cache: Cache): boolean => holds(cache, VALUE);
 
 export async function checkSilentNodes(pick: RandomInt): Promise<string | null> {
-  const [time, network] = [createVirtualTime(), createInMemoryNetwork({ nodes: NODES })];
+  const time = createVirtualTime();
   const policy = oneOf(pick, POLICIES);
   const nodes = shuffled(pick, NODES) as [string, string, string];
+  const { network, create, stop } = createTestCluster({ nodes: NODES, clock: time.clock, policy, pick });
   const started: Cache[] = [];
   const declarers: string[] = [];
   const scene: Scene = { ...time, pick, network, nodes, start, declarers, onFirstDeclared() {} };
@@ -40,21 +42,14 @@ export async function checkSilentNodes(pick: RandomInt): Promise<string | null> 
     const sometimes = (what: string): void => {
       if (what === "declared-over" && declarers.push(node) === 1) scene.onFirstDeclared();
     };
-    const cache = createCache({
-      // Hide the node's start count, which the in-memory network provides but a real network does not.
-      transport: { ...network.join(node), starts: undefined },
-      clock: time.clock,
-      policy,
-      random: () => pick(1000) / 1000,
-      hooks: { ...NO_HOOKS, sometimes },
-    });
+    const cache = create(node, { hidesStarts: true, hooks: { ...NO_HOOKS, sometimes } });
     void started.findLast(({ self }) => self === node)?.stop();
     started.push(cache);
     return cache;
   }
 
   const problem = await time.drive(oneOf(pick, [goOnWithout, waitForSilent, takeBack])(scene));
-  await Promise.all(started.map((cache) => cache.stop()));
+  await stop();
   return problem === null ? null : `under ${policy}, ${problem}`;
 }
 

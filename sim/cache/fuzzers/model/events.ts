@@ -15,7 +15,7 @@ import { oneFull } from "./full-replica.ts";
 import { outage } from "./outage.ts";
 import { drawNode, type Session, TAGS } from "./session.ts";
 import { twoForget } from "./majority-amnesia.ts";
-import { type EventName, SLEEP_MS_MAX, STALE_MS } from "./world.ts";
+import { type EventName, SLEEP_MS_MAX, hasTrait, STALE_MS } from "./world.ts";
 
 /** Runs an event, and resolves with its description, or with null if it is not possible in the current state. */
 type Event = (session: Session, draw: Draw) => Promise<string | null>;
@@ -86,15 +86,6 @@ const EVENT: Readonly<Record<EventName, Event>> = {
   crampedRestart,
 };
 
-const WRITING: ReadonlySet<EventName> = new Set([
-  "move",
-  "lose",
-  "fill",
-  "fullRestart",
-  "newcomerForgets",
-  "crampedRestart",
-]);
-
 /** Runs a random one of the events that this test has enabled. Resolves with its name, or with null if none is possible. */
 async function happen(session: Session, draw: Draw): Promise<EventName | null> {
   for (const name of draw.shuffle("events", session.world.events)) {
@@ -115,7 +106,7 @@ export async function disturb(session: Session, draw: Draw): Promise<void> {
   const name = await happen(session, draw);
   if (name === null || reader === null || reader === session.cutOff || !cluster.members().includes(reader))
     return;
-  if (world.hasNear && WRITING.has(name)) await session.pass(STALE_MS + 1);
+  if (world.hasNear && hasTrait(name, "writes")) await session.pass(STALE_MS + 1);
   await getAll(session, cluster.cacheOf(reader));
   if (draw.uniform("lists") < 0.5) await listAll(session, draw.at("list"));
 }

@@ -3,56 +3,45 @@ import type { CacheSetup } from "../../../../src/node/setup.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { SMALL_SIZES } from "../../adapter/cache-settings.ts";
 
-export const EVENTS = [
-  "cut",
-  "restart",
-  "move",
-  "sleep",
-  "setBack",
-  "clear",
-  "deleteTag",
-  "powerLoss",
-  "loseJournal",
-  "lose",
-  "forget",
-  "outage",
-  "fill",
-  "absence",
-  "lateWrites",
-  "fullDisk",
-  "halfWrites",
-  "fullRestart",
-  "listAgain",
-  "rivals",
-  "twoForget",
-  "backup",
-  "newcomerForgets",
-  "loseOne",
-  "runOut",
-  "oneFull",
-  "loseClearing",
-  "crampedRestart",
-] as const;
-export type EventName = (typeof EVENTS)[number];
-/** The events that need a spare, non-member node. */
-const WITH_SPARE: ReadonlySet<EventName> = new Set([
-  "move",
-  "lose",
-  "absence",
-  "lateWrites",
-  "clear",
-  "rivals",
-  "twoForget",
-  "newcomerForgets",
-]);
-const CLEARING: ReadonlySet<EventName> = new Set(["clear", "loseClearing"]);
-const WITH_JOURNAL: ReadonlySet<EventName> = new Set([
-  "powerLoss",
-  "loseJournal",
-  "fullDisk",
-  "fullRestart",
-  "crampedRestart",
-]);
+/** A property of an event: it needs a spare (non-member) node, needs write-ahead logs, clears the namespace, or writes keys. */
+type Trait = "spare" | "journal" | "clears" | "writes";
+
+/** The events and their traits. Random choices depend on this order. */
+const EVENTS = {
+  cut: [],
+  restart: [],
+  move: ["spare", "writes"],
+  sleep: [],
+  setBack: [],
+  clear: ["spare", "clears"],
+  deleteTag: [],
+  powerLoss: ["journal"],
+  loseJournal: ["journal"],
+  lose: ["spare", "writes"],
+  forget: [],
+  outage: [],
+  fill: ["writes"],
+  absence: ["spare"],
+  lateWrites: ["spare"],
+  fullDisk: ["journal"],
+  halfWrites: [],
+  fullRestart: ["journal", "writes"],
+  listAgain: [],
+  rivals: ["spare"],
+  twoForget: ["spare"],
+  backup: [],
+  newcomerForgets: ["spare", "writes"],
+  loseOne: [],
+  runOut: [],
+  oneFull: [],
+  loseClearing: ["clears"],
+  crampedRestart: ["journal", "writes"],
+} satisfies Record<string, Trait[]>;
+
+export type EventName = keyof typeof EVENTS;
+
+export const hasTrait = (name: EventName, trait: Trait): boolean =>
+  EVENTS[name].some((each) => each === trait);
 
 /** The node names. The first node hosts the change feed subscribers, and always remains a member. */
 export const NODES = ["a", "b", "c", "d", "e", "f"] as const;
@@ -143,21 +132,21 @@ export function drawWorld(policy: string, draw: Draw): World {
     ? "ample"
     : draw.pick<Capacity>("room", ["ample", "ample", "short", "short", "tight"]);
   const share = draw.pick("events", [0.25, 0.5]);
-  const events = EVENTS.filter((name) => {
+  const events = (Object.keys(EVENTS) as EventName[]).filter((name) => {
     // Sometimes skip events that need a spare node, or a one-member cluster would rarely be tested on its own.
-    if (memberCount === 1 && WITH_SPARE.has(name) && isSo("alone")) return false;
+    if (memberCount === 1 && hasTrait(name, "spare") && isSo("alone")) return false;
     if (name === "fill" || name === "oneFull") return capacity === "tight";
     // The `loseClearing` event applies only to `async-primary`. Events that clear a namespace are skipped when capacity is
     // "tight", because cleared values occupy space until their original expiry.
     if (name === "loseClearing" && policy !== "async-primary") return false;
-    if (CLEARING.has(name) && capacity === "tight") return false;
-    if (WITH_JOURNAL.has(name)) return hasJournal && isSo(name);
+    if (hasTrait(name, "clears") && capacity === "tight") return false;
+    if (hasTrait(name, "journal")) return hasJournal && isSo(name);
     return isSo(`event ${name}`, name === "outage" ? 0.6 : share);
   });
   // Randomize the key names, because a name determines which nodes replicate the key. The same holds for the internal key that
   // records when the namespace was cleared.
   const firstKey = draw.int("first key", 10, 90);
-  const hasSpare = events.some((name) => WITH_SPARE.has(name));
+  const hasSpare = events.some((name) => hasTrait(name, "spare"));
   const nodes = NODES.slice(0, memberCount + (hasSpare ? 1 : 0));
   return {
     policy,
@@ -180,7 +169,7 @@ export function drawWorld(policy: string, draw: Draw): World {
     sizes: isLong || isSo("usual", 0.125) ? {} : drawSizes(draw, keyCount),
     keys: Array.from({ length: keyCount }, (_, place) => `key ${firstKey + place}`),
     namespace:
-      events.some((name) => CLEARING.has(name)) || isSo("namespace", 0.25)
+      events.some((name) => hasTrait(name, "clears")) || isSo("namespace", 0.25)
         ? `part ${draw.int("part", 1, 9)}`
         : undefined,
     valueLength: isLong ? LONG_VALUE : 0,

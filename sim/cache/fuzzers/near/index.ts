@@ -1,28 +1,14 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkDroppedCopies, checkMissedInvalidation, checkSplitReplicas } from "./backed-copies.ts";
-import { checkChangeFeedOutages } from "./followed-outages.ts";
-import { checkChangeFeedRestart } from "./followed-restarts.ts";
-import { checkChangeFeedConflicts } from "./followed-races.ts";
-import { checkChangeNotifications } from "./change-notifications.ts";
-import { checkKeptWatches } from "./watches.ts";
-import { checkLeasedCopies } from "./leases.ts";
-import { checkNearCopiesUnderFaults } from "./network-faults.ts";
-import { checkSilentPublishers } from "./silent-publishers.ts";
-import { checkNearCopiesAfterSuspend } from "./suspend.ts";
-import { checkReportedChanges } from "./change-feed.ts";
-
-export const NEAR_FUZZERS = {
-  "dropped-copies": checkDroppedCopies,
-  "followed-outages": checkChangeFeedOutages,
-  "followed-restart": checkChangeFeedRestart,
-  "followed-rivals": checkChangeFeedConflicts,
-  "heard-changes": checkChangeNotifications,
-  "kept-watches": checkKeptWatches,
-  "leased-copies": checkLeasedCopies,
-  "missed-invalidation": checkMissedInvalidation,
-  "rough-copies": checkNearCopiesUnderFaults,
-  "silent-tellers": checkSilentPublishers,
-  "slept-copies": checkNearCopiesAfterSuspend,
-  "split-owners": checkSplitReplicas,
-  "told-changes": checkReportedChanges,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkDroppedCopies as "dropped-copies" } from "./backed-copies.ts";
+export { checkChangeFeedOutages as "followed-outages" } from "./followed-outages.ts";
+export { checkChangeFeedRestart as "followed-restart" } from "./followed-restarts.ts";
+export { checkChangeFeedConflicts as "followed-rivals" } from "./followed-races.ts";
+export { checkChangeNotifications as "heard-changes" } from "./change-notifications.ts";
+export { checkKeptWatches as "kept-watches" } from "./watches.ts";
+export { checkLeasedCopies as "leased-copies" } from "./leases.ts";
+export { checkMissedInvalidation as "missed-invalidation" } from "./backed-copies.ts";
+export { checkNearCopiesUnderFaults as "rough-copies" } from "./network-faults.ts";
+export { checkSilentPublishers as "silent-tellers" } from "./silent-publishers.ts";
+export { checkNearCopiesAfterSuspend as "slept-copies" } from "./suspend.ts";
+export { checkSplitReplicas as "split-owners" } from "./backed-copies.ts";
+export { checkReportedChanges as "told-changes" } from "./change-feed.ts";

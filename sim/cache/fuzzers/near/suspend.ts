@@ -5,7 +5,7 @@
 import { KEY } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
+import { must } from "../../workload/api/api-call.ts";
 
 const TTL_MS = 400;
 /** The shortest suspend that a node can detect. */
@@ -21,7 +21,10 @@ export function checkNearCopiesAfterSuspend(pick: RandomInt): Promise<string | n
     await pass(TTL_MS - sleepMs + 1);
     shift.wallMs += sleepMs;
     for (const cache of caches) {
-      mustBe(await cache.get(KEY), undefined, `a value ended in a sleep of ${sleepMs} ms, and a read gave`);
+      must(
+        (await cache.get(KEY)) === undefined,
+        `a value ended in a sleep of ${sleepMs} ms, and was served after it`,
+      );
     }
   });
 }

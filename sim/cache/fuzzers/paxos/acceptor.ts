@@ -105,11 +105,7 @@ function proposeAlone({ pick, replica, key, ballot: first }: Turn): void {
   mustBe(outcomes, ["accepts", "accepts", "accepts"], "a ballot, its repetition and the next one got");
   for (const kind of ["look", "prepare", "look"] as const) {
     const reported = ask(kind, after(after(ballot)));
-    mustHave(
-      reported,
-      { outcome: "holds", isVoted: true },
-      `an owner had voted, and answered a ${kind} with`,
-    );
+    mustHave(reported, { outcome: "holds", isVoted: true }, `after its vote, an owner's ${kind} gave`);
   }
 }
 

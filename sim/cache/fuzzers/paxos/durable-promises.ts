@@ -1,10 +1,9 @@
 /** Under `paxos`, a replica with a write-ahead log restarts between the prepare and accept phases. It must keep its promise. */
 import type { Cache } from "../../../../src/index.ts";
-import { FOREVER_MS } from "../../workload/api/api-call.ts";
+import { FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { KEY, NO_REPAIR, PATIENT } from "../harness/settings.ts";
 import { inTimedCluster } from "../harness/timed-cluster.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
 
 /** The write-ahead log records Paxos promises one second in advance, so test pauses both shorter and longer than one second. */
 const PAUSES_MS = [10, 500, 1500];
@@ -30,6 +29,9 @@ export function checkKeptPromises(pick: RandomInt): Promise<string | null> {
     await Promise.race([first, pass(1000)]);
     held.clear();
     const sums = (await counting).toSorted((one, other) => one - other);
-    mustBe(sums, [before + 1, before + 2], "an owner restarted while two nodes added 1, and they got");
+    must(
+      sums.join() === [before + 1, before + 2].join(),
+      `an owner restarted while two nodes added 1 to ${before}, and they got ${sums.join(" and ")}`,
+    );
   });
 }

@@ -1,22 +1,10 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkRequestForwarding } from "./forwarding.ts";
-import { checkEvictedLeadership } from "./dropped-leadership.ts";
-import { checkDeposedPrimaries } from "./deposed-primaries.ts";
-import { checkFailingPrimaries } from "./failing-primaries.ts";
-import { checkOrderedWrites } from "./ordered-writes.ts";
-import { checkRepeatedRequests } from "./repeated-requests.ts";
-import { checkRightsToLead } from "./leadership.ts";
-import { checkStreamedWrites } from "./streamed-writes.ts";
-import { checkTakeovers } from "./takeovers.ts";
-
-export const PRIMARY_FUZZERS = {
-  "asked-primaries": checkRequestForwarding,
-  "cleared-leads": checkEvictedLeadership,
-  "deposed-primaries": checkDeposedPrimaries,
-  "failing-primaries": checkFailingPrimaries,
-  "ordered-writes": checkOrderedWrites,
-  "repeated-requests": checkRepeatedRequests,
-  "rights-to-lead": checkRightsToLead,
-  "streamed-writes": checkStreamedWrites,
-  takeovers: checkTakeovers,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkRequestForwarding as "asked-primaries" } from "./forwarding.ts";
+export { checkEvictedLeadership as "cleared-leads" } from "./dropped-leadership.ts";
+export { checkDeposedPrimaries as "deposed-primaries" } from "./deposed-primaries.ts";
+export { checkFailingPrimaries as "failing-primaries" } from "./failing-primaries.ts";
+export { checkOrderedWrites as "ordered-writes" } from "./ordered-writes.ts";
+export { checkRepeatedRequests as "repeated-requests" } from "./repeated-requests.ts";
+export { checkRightsToLead as "rights-to-lead" } from "./leadership.ts";
+export { checkStreamedWrites as "streamed-writes" } from "./streamed-writes.ts";
+export { checkTakeovers as "takeovers" } from "./takeovers.ts";

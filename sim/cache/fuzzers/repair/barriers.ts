@@ -54,7 +54,7 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, drawOptions(pick), async (stage) => {
     const { kit } = stage;
     const linkDelays = createLinkDelays(pick);
-    const work = new FakeWork(pick, stage, linkDelays);
+    const work = new FakeWork(stage, linkDelays);
 
     function onDrop({ key, value, expireAtMs }: CacheRecord, settledMs: number): void {
       must(!LASTING.includes(key), "the node dropped the rest of a generation before its grace was over");
@@ -68,9 +68,9 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
     const treat = (replica: string) => ({ delaysMs: linkDelays.delaysOf(replica), refuses: () => false });
     const replicas = new FakeReplicas(stage, { treat, onDrop, incarnationOf: work.incarnationOf });
     for (const key of LASTING) replicas.put(recordOf(key, 1, null, kit.ttl.nowMs() + pick(2) * TTL_MS));
-    await disturb(pick, stage, { replicas, work, linkDelays });
+    await disturb(stage, { replicas, work, linkDelays });
     linkDelays.isCalm = true;
-    await mustFreeCapacity(pick, stage, { replicas, work, linkDelays });
+    await mustFreeCapacity(stage, { replicas, work, linkDelays });
   });
 }
 
@@ -79,11 +79,10 @@ export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
  * node is up except possibly `GUEST`, which is not a cluster member.
  */
 async function disturb(
-  pick: RandomInt,
   stage: FakePeerStage,
   { replicas, work, linkDelays: { silent } }: Cast,
 ): Promise<void> {
-  const { cache, kit, after, pass, reset } = stage;
+  const { pick, cache, kit, after, pass, reset } = stage;
   const guestLeaves = pick(2 * EVENTS);
   for (let event = 0; event <= EVENTS; event++) {
     if (event === guestLeaves) {
@@ -112,8 +111,7 @@ async function disturb(
 
 /** Checks that the node purges its records in time while all peers are busy. It may wait for their in-flight work at most twice. */
 async function mustFreeCapacity(
-  pick: RandomInt,
-  { cache, kit, pass }: FakePeerStage,
+  { pick, cache, kit, pass }: FakePeerStage,
   { replicas, work, linkDelays }: Cast,
 ): Promise<void> {
   const barrierMs = 4 * (RETRIES.retryMsMax + RETRIES.retryMs + 2 * linkDelays.oneWayMs) + 2 * WORK_MS_MAX;

@@ -3,7 +3,6 @@ import type { CacheRecord } from "../../../../src/index.ts";
 import type { StoreRequest } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { FakePeerStage } from "../harness/fake-peers.ts";
-import type { RandomInt } from "../harness/random.ts";
 import { headOf } from "./fake-messages.ts";
 
 export const ROUND_MS = 1000;
@@ -33,8 +32,8 @@ export interface FakeHintTargets {
 
 export const isLong = ({ value }: CacheRecord): boolean => value?.length === LONG.length;
 
-export function fakeHintTargets(pick: RandomInt, stage: FakePeerStage): FakeHintTargets {
-  const { kit, after, nowMs, deliver } = stage;
+export function fakeHintTargets(stage: FakePeerStage): FakeHintTargets {
+  const { pick, kit, after, nowMs, deliver } = stage;
   const hints = new Map<string, Hint>();
   /** By replica, when it last acknowledged a hint (`tookMs`) and when it was last sent one (`sentMs`). */
   const [tookMs, sentMs] = [new Map<string, number>(), new Map<string, number>()];

@@ -3,7 +3,7 @@ import type { CacheRecord } from "../../../../src/index.ts";
 import type { PullReply, PullRequest } from "../../../../src/base/messages.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { type FakePeerStage } from "../harness/fake-peers.ts";
-import { oneOf, type RandomInt } from "../harness/random.ts";
+import { oneOf } from "../harness/random.ts";
 import { headOf, recordOf } from "./fake-messages.ts";
 
 export const GIVER = "b";
@@ -29,10 +29,7 @@ export interface FakePullSource {
   write(key: string): void;
 }
 
-export function fakePullSource(
-  pick: RandomInt,
-  { kit, after, onSend, deliver }: FakePeerStage,
-): FakePullSource {
+export function fakePullSource({ pick, kit, after, onSend, deliver }: FakePeerStage): FakePullSource {
   const records = new Map<string, CacheRecord>();
   let counter = 0;
   const giver: FakePullSource = {

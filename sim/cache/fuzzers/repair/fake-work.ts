@@ -31,16 +31,14 @@ interface FakeIncarnation {
 }
 
 export class FakeWork {
-  private readonly pick: RandomInt;
   private readonly stage: FakePeerStage;
   private readonly linkDelays: LinkDelays;
   /** The incarnation of the real node. */
   private readonly own: FakeIncarnation;
   private readonly incarnations: FakeIncarnation[];
 
-  constructor(pick: RandomInt, stage: FakePeerStage, linkDelays: LinkDelays) {
-    const { kit } = stage;
-    this.pick = pick;
+  constructor(stage: FakePeerStage, linkDelays: LinkDelays) {
+    const { pick, kit } = stage;
     this.stage = stage;
     this.linkDelays = linkDelays;
     this.own = {
@@ -66,13 +64,13 @@ export class FakeWork {
     const work: Work = { sinceMs: nowMs(), first: incarnation.nextRequest(), last: null };
     const end = incarnation === this.own ? kit.underWay.begin(work.sinceMs) : null;
     incarnation.works.push(work);
-    after(1 + this.pick(WORK_MS_MAX), () => ((work.last = incarnation.nextRequest()), end?.()));
+    after(1 + this.stage.pick(WORK_MS_MAX), () => ((work.last = incarnation.nextRequest()), end?.()));
   }
 
   /** Restarts a peer. The real node learns of it immediately if `isReported`, and otherwise from the peer's next reply. */
   restart(peer: string, isReported: boolean): void {
     const incarnation = this.incarnationOf(peer) + 1;
-    this.incarnations.push(drawIncarnation(this.pick, peer, incarnation));
+    this.incarnations.push(drawIncarnation(this.stage.pick, peer, incarnation));
     if (isReported) this.stage.deliver(peer, { type: "ping", incarnation, request: 0 });
   }
 
@@ -109,8 +107,8 @@ export class FakeWork {
   }
 
   private receive(peer: string, request: PolicyRequest): void {
-    const { pick, linkDelays } = this;
-    const { after, deliver } = this.stage;
+    const { linkDelays } = this;
+    const { pick, after, deliver } = this.stage;
     const incarnation = this.latestOf(peer);
     const reply = {
       ...headOf(request, incarnation.incarnation),
@@ -126,7 +124,7 @@ export class FakeWork {
 
   private responseTo(peer: FakeIncarnation, { body }: PolicyRequest): Json {
     if (body === null) {
-      if (this.pick(3) === 0) this.begin(peer.node);
+      if (this.stage.pick(3) === 0) this.begin(peer.node);
       const oldest = peer.works.find(({ last }) => last === null);
       const sinceMs = oldest === undefined ? null : oldest.sinceMs + peer.aheadMs;
       return {

@@ -34,9 +34,9 @@ const OPTIONS: FakeOptions = {
 export function checkHintedHandoff(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, OPTIONS, async (stage) => {
     const { cache, kit, move, nowMs, pass } = stage;
-    const takers = fakeHintTargets(pick, stage);
+    const takers = fakeHintTargets(stage);
     const { hints } = takers;
-    await disturb(pick, stage, takers);
+    await disturb(stage, takers);
     if (pick(3) === 0) {
       move(NEXT_MEMBERS, MEMBERS);
       move(NEXT_MEMBERS, null);
@@ -54,12 +54,8 @@ export function checkHintedHandoff(pick: RandomInt): Promise<string | null> {
 }
 
 /** Makes replicas miss writes, go silent and lose connections, and steps the wall clock. In the last round, they miss most keys. */
-async function disturb(
-  pick: RandomInt,
-  stage: FakePeerStage,
-  { add, reset, silent }: FakeHintTargets,
-): Promise<void> {
-  const { kit, nowMs, pass, shift } = stage;
+async function disturb(stage: FakePeerStage, { add, reset, silent }: FakeHintTargets): Promise<void> {
+  const { pick, kit, nowMs, pass, shift } = stage;
   let counter = 0;
 
   function write(key: string, value: string | null): void {

@@ -1,58 +1,30 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkBarrierAnswers } from "./barrier-replies.ts";
-import { checkPurgePacing } from "./expiry-pacing.ts";
-import { checkBusyBarriers } from "./barriers-under-load.ts";
-import { checkCountedRepairs } from "./in-flight-repairs.ts";
-import { checkComparisonOnFullNode, checkHandoverToFullNode } from "./full-replicas.ts";
-import { checkEqualReplicas } from "./anti-entropy.ts";
-import { checkPurgeInChangeFeed, checkPurgeDuringPartition } from "./tombstone-grace.ts";
-import { checkPullResponses } from "./pull-pages.ts";
-import { checkHintedHandoff } from "./hinted-handoff.ts";
-import { checkIdleNodes } from "./idle-timers.ts";
-import { checkLoggedStatistics } from "./logged-statistics.ts";
-import { checkLocalPurging } from "./local-expiry.ts";
-import { checkRefusedRecords, checkSlowRounds } from "./reclaimed-space.ts";
-import { checkPassedBarriers } from "./barriers.ts";
-import { checkPingRounds } from "./health-checks.ts";
-import { checkRepairPace } from "./repair-pace.ts";
-import { checkTimeConversion } from "../ttl/relative-messages.ts";
-import { checkWallClockSteps } from "../ttl/wall-clock-steps.ts";
-import { checkSettledOrder } from "./tombstone-queue.ts";
-import { checkTombstoneCollection } from "./tombstone-collection.ts";
-import { checkLongSearches, checkShortSteps } from "./short-steps.ts";
-import { checkStampedFrames } from "../ttl/stamped-frames.ts";
-import { checkSupervisedWork } from "./supervision.ts";
-import { checkTombstoneConfirmations } from "./hold-requests.ts";
-import { checkPullCompleteness } from "./pulls.ts";
-
-export const REPAIR_FUZZERS = {
-  "barrier-answers": checkBarrierAnswers,
-  "brisk-clearing": checkPurgePacing,
-  "busy-barriers": checkBusyBarriers,
-  "counted-repairs": checkCountedRepairs,
-  "cramped-comparison": checkComparisonOnFullNode,
-  "cramped-handover": checkHandoverToFullNode,
-  "equal-replicas": checkEqualReplicas,
-  "followed-forgetting": checkPurgeInChangeFeed,
-  "forgotten-beside-silent": checkPurgeDuringPartition,
-  "given-pages": checkPullResponses,
-  "handed-hints": checkHintedHandoff,
-  "idle-nodes": checkIdleNodes,
-  "logged-statistics": checkLoggedStatistics,
-  "lone-clearing": checkLocalPurging,
-  "long-searches": checkLongSearches,
-  "passed-barriers": checkPassedBarriers,
-  "ping-rounds": checkPingRounds,
-  "refused-records": checkRefusedRecords,
-  "repair-pace": checkRepairPace,
-  "restated-times": checkTimeConversion,
-  "set-walls": checkWallClockSteps,
-  "settled-order": checkSettledOrder,
-  "settled-together": checkTombstoneCollection,
-  "short-steps": checkShortSteps,
-  "slow-rounds": checkSlowRounds,
-  "stamped-frames": checkStampedFrames,
-  "supervised-work": checkSupervisedWork,
-  "vouched-records": checkTombstoneConfirmations,
-  "whole-pulls": checkPullCompleteness,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkBarrierAnswers as "barrier-answers" } from "./barrier-replies.ts";
+export { checkPurgePacing as "brisk-clearing" } from "./expiry-pacing.ts";
+export { checkBusyBarriers as "busy-barriers" } from "./barriers-under-load.ts";
+export { checkCountedRepairs as "counted-repairs" } from "./in-flight-repairs.ts";
+export { checkComparisonOnFullNode as "cramped-comparison" } from "./full-replicas.ts";
+export { checkHandoverToFullNode as "cramped-handover" } from "./full-replicas.ts";
+export { checkEqualReplicas as "equal-replicas" } from "./anti-entropy.ts";
+export { checkPurgeInChangeFeed as "followed-forgetting" } from "./tombstone-grace.ts";
+export { checkPurgeDuringPartition as "forgotten-beside-silent" } from "./tombstone-grace.ts";
+export { checkPullResponses as "given-pages" } from "./pull-pages.ts";
+export { checkHintedHandoff as "handed-hints" } from "./hinted-handoff.ts";
+export { checkIdleNodes as "idle-nodes" } from "./idle-timers.ts";
+export { checkLoggedStatistics as "logged-statistics" } from "./logged-statistics.ts";
+export { checkLocalPurging as "lone-clearing" } from "./local-expiry.ts";
+export { checkLongSearches as "long-searches" } from "./short-steps.ts";
+export { checkPassedBarriers as "passed-barriers" } from "./barriers.ts";
+export { checkPingRounds as "ping-rounds" } from "./health-checks.ts";
+export { checkRefusedRecords as "refused-records" } from "./reclaimed-space.ts";
+export { checkRepairPace as "repair-pace" } from "./repair-pace.ts";
+export { checkTimeConversion as "restated-times" } from "../ttl/relative-messages.ts";
+export { checkWallClockSteps as "set-walls" } from "../ttl/wall-clock-steps.ts";
+export { checkSettledOrder as "settled-order" } from "./tombstone-queue.ts";
+export { checkTombstoneCollection as "settled-together" } from "./tombstone-collection.ts";
+export { checkShortSteps as "short-steps" } from "./short-steps.ts";
+export { checkSlowRounds as "slow-rounds" } from "./reclaimed-space.ts";
+export { checkStampedFrames as "stamped-frames" } from "../ttl/stamped-frames.ts";
+export { checkSupervisedWork as "supervised-work" } from "./supervision.ts";
+export { checkTombstoneConfirmations as "vouched-records" } from "./hold-requests.ts";
+export { checkPullCompleteness as "whole-pulls" } from "./pulls.ts";

@@ -9,7 +9,6 @@ import { keysOf } from "../harness/settings.ts";
 import { mustBe } from "../harness/checks.ts";
 import { type Page, PAGE_MS_MAX, type FakePullSource } from "./fake-pull-source.ts";
 import type { FakePeerStage } from "../harness/fake-peers.ts";
-import type { RandomInt } from "../harness/random.ts";
 import { Steps } from "../../../../src/base/steps.ts";
 
 export const KEYS = keysOf(6);
@@ -22,8 +21,8 @@ export function mustHold({ kit }: FakePeerStage, records: readonly CacheRecord[]
 }
 
 /** Builds the fake environment in which the node copies a peer's records. Its simulated disk is slow and sometimes fails. */
-export function hostOf(pick: RandomInt, stage: FakePeerStage, giver: FakePullSource): PullHost {
-  const { kit, after, judged } = stage;
+export function hostOf(stage: FakePeerStage, giver: FakePullSource): PullHost {
+  const { pick, kit, after, judged } = stage;
   const { store, membership } = kit;
 
   function notePulled(

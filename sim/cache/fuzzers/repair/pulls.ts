@@ -26,8 +26,8 @@ interface Waiter {
 export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, { peers: [GIVER, "c"], works: [] }, async (stage) => {
     const { cache, kit, clock, judged, nowMs, pass } = stage;
-    const giver = fakePullSource(pick, stage);
-    const pulls = createPulls(hostOf(pick, stage, giver));
+    const giver = fakePullSource(stage);
+    const pulls = createPulls(hostOf(stage, giver));
     watchBeginnings(stage, pulls);
     const waiters: Waiter[] = [];
     const waiting = (): Waiter[] => waiters.filter(({ state }) => state === "waits");

@@ -45,7 +45,7 @@ export function checkRepairPace(pick: RandomInt): Promise<string | null> {
     move(members, null);
     await mustHurry(stage, listen, kit.membership.others);
     kit.catchUp.begin(false);
-    await mustTend(pick, stage, listen);
+    await mustTend(stage, listen);
   });
 }
 
@@ -92,11 +92,7 @@ async function mustHurry(
  * Checks that a node that has caught up keeps copying the records of its remaining live peers, and gives up on those that are
  * down.
  */
-async function mustTend(
-  pick: RandomInt,
-  { kit, nowMs, reset }: FakePeerStage,
-  listen: Listen,
-): Promise<void> {
+async function mustTend({ pick, kit, nowMs, reset }: FakePeerStage, listen: Listen): Promise<void> {
   const { others } = kit.membership;
   const [caughtUpMs, gone] = [nowMs(), others.filter(() => pick(2) === 0)];
   gone.forEach(reset);

@@ -84,7 +84,7 @@ export function checkTombstoneCollection(pick: RandomInt): Promise<string | null
       onDrop,
       incarnationOf: (peer) => incarnations.get(peer) ?? 1,
     });
-    await disturb(pick, stage, replicas, options.members);
+    await disturb(stage, replicas, options.members);
     isCalm = true;
     const isBlocked = (key: string): boolean =>
       key === unwanted && kit.membership.ownersOf(key).includes(stubborn);
@@ -97,12 +97,11 @@ export function checkTombstoneCollection(pick: RandomInt): Promise<string | null
 
 /** Writes and overwrites records, steps the wall clock, and changes the membership. */
 async function disturb(
-  pick: RandomInt,
   stage: FakePeerStage,
   { put, move }: FakeReplicas,
   first: readonly string[],
 ): Promise<void> {
-  const { kit, pass, shift } = stage;
+  const { pick, kit, pass, shift } = stage;
   let [members, counter] = [first, 0];
 
   function write(key: string): void {

@@ -6,7 +6,6 @@ import { FIVE, KEY, keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { mustBe } from "../harness/checks.ts";
 
 const TIMING = { graceMs: 1500, expiryMs: 200, deadlineMs: 100 };
 const BRIEF_MS = 300;
@@ -48,6 +47,9 @@ export function checkPurgeInChangeFeed(pick: RandomInt): Promise<string | null> 
     await pass(BRIEF_MS);
     stop();
     must(isForgotten, "nodes kept a deleted key long after its grace");
-    mustBe(heard.slice(count), [], "nodes forgot a deleted key, and a follower heard");
+    must(
+      heard.length === count,
+      `nodes forgot a deleted key, and a follower heard ${JSON.stringify(heard[count])}`,
+    );
   });
 }

@@ -3,9 +3,9 @@ import { createFailStop } from "../../../../src/base/fail-stop.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import type { Owners } from "../../../../src/base/configuration.ts";
 import type { Hedging } from "../../../../src/replication/quorum/hedging.ts";
-import type { QuorumCallHost, QuorumRequest } from "../../../../src/replication/quorum/quorum-call.ts";
-import type { PendingCall } from "../../../../src/wire/transport/rpc.ts";
+import type { QuorumCallHost } from "../../../../src/replication/quorum/quorum-call.ts";
 import type { ReplyMessage } from "../../../../src/base/messages.ts";
+import { playCalls } from "../harness/fake-calls.ts";
 
 export const SELF = "a";
 
@@ -19,23 +19,21 @@ export class AskingNode {
   /** The timer callback that would send a hedged read to more replicas, or null if no such timer is pending. */
   widen: (() => void) | null = null;
   readonly incarnations = new Map<string, number>();
-  readonly listeners = new Map<number, PendingCall>();
+  private readonly calls = playCalls({ onSent: (to, { request }) => this.sent.push({ to, request }) });
+  readonly listeners = this.calls.pending;
   readonly sent: { readonly to: string; readonly request: number }[] = [];
-  private lastRequest = 1;
+
+  constructor() {
+    // The request under test already has the first number.
+    this.calls.rpc.nextRequest();
+  }
 
   incarnationOf(node: string): number {
     return this.incarnations.get(node) ?? 1;
   }
 
   host(isHedged: boolean): QuorumCallHost {
-    const rpc = {
-      nextRequest: () => ++this.lastRequest,
-      encode: (request: QuorumRequest) => request,
-      send: (to: string, { request }: QuorumRequest) => void this.sent.push({ to, request }),
-      expect: (request: number, call: PendingCall) => void this.listeners.set(request, call),
-      forget: (request: number) => void this.listeners.delete(request),
-      awaits: (request: number) => this.listeners.has(request),
-    };
+    const { rpc } = this.calls;
     const membership = Object.defineProperty({ quorumsOf: () => this.replicas }, "epoch", {
       get: () => this.epoch,
     });

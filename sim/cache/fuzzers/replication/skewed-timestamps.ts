@@ -2,13 +2,14 @@
  * Tests the `quorum` policy, which orders writes by wall-clock timestamps, when clocks disagree. It must reject a timestamp only
  * as documented, and must lose no acknowledged write.
  */
-import { type Cache, createCache, createInMemoryNetwork } from "../../../../src/index.ts";
+import type { Cache } from "../../../../src/index.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { type Shift, shifted } from "../harness/skew.ts";
 import { hasRecord } from "../harness/node-states.ts";
 import { createVirtualTime, type VirtualTime } from "../harness/virtual-time.ts";
 import { KEY } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
+import { createTestCluster } from "../harness/test-cluster.ts";
 
 const NODES = ["a", "b", "c"];
 const REPAIR_MS = 20;
@@ -24,23 +25,19 @@ interface Scene extends VirtualTime {
 }
 
 export async function checkSkewedTimestamps(pick: RandomInt): Promise<string | null> {
-  const [time, network] = [createVirtualTime(), createInMemoryNetwork({ nodes: NODES })];
+  const time = createVirtualTime();
   const firstShift = { wallMs: 0, monoMs: 0 };
   const [clockSkewMs, stampAheadMs] = [oneOf(pick, [0, 30]), oneOf(pick, [50, 500])];
   const options = { policy: "quorum", clockSkewMs, timing: { stampAheadMs, repairMs: REPAIR_MS } };
-  const caches = shuffled(pick, NODES).map((node, place) =>
-    createCache({
-      ...options,
-      transport: network.join(node),
-      clock: place === 0 ? shifted(time.clock, firstShift) : time.clock,
-      ttlMode: "relative",
-    }),
-  ) as [Cache, Cache, Cache];
+  const order = shuffled(pick, NODES);
+  const clockOf = (node: string) => (node === order[0] ? shifted(time.clock, firstShift) : time.clock);
+  const cluster = createTestCluster({ ...options, nodes: NODES, clock: time.clock, clockOf });
+  const caches = order.map((node) => cluster.create(node, { ttlMode: "relative" })) as [Cache, Cache, Cache];
   const scene = { ...time, pick, caches, firstShift, aheadMs: clockSkewMs + stampAheadMs };
   const problem = await time.drive(
     time.pass(1).then(() => oneOf(pick, [writeAtLimit, writeBehind, keepOwnTime, setAllBack])(scene)),
   );
-  await time.drive(Promise.all(caches.map((cache) => cache.stop())));
+  await time.drive(cluster.stop());
   return problem === null ? null : `with ${JSON.stringify(options)}: ${problem}`;
 }
 

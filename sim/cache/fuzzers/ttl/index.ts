@@ -1,18 +1,9 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkCountedTtls } from "./ttl-bounds.ts";
-import { checkExpiryUnderDrift } from "./clock-drift.ts";
-import { checkLongLoads, checkLoaderBackoff, checkWaitingWrites } from "./exact-times.ts";
-import { checkWrongWallClocks } from "./clock-offsets.ts";
-import { checkMixedTtls } from "./mixed-expiries.ts";
-import { checkSteppedClocks } from "./stepped-clocks.ts";
-
-export const TTL_FUZZERS = {
-  "counted-lives": checkCountedTtls,
-  "drifting-ends": checkExpiryUnderDrift,
-  "far-clocks": checkWrongWallClocks,
-  "long-loads": checkLongLoads,
-  "mixed-ends": checkMixedTtls,
-  pauses: checkLoaderBackoff,
-  "stepped-clocks": checkSteppedClocks,
-  "waiting-writes": checkWaitingWrites,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkCountedTtls as "counted-lives" } from "./ttl-bounds.ts";
+export { checkExpiryUnderDrift as "drifting-ends" } from "./clock-drift.ts";
+export { checkWrongWallClocks as "far-clocks" } from "./clock-offsets.ts";
+export { checkLongLoads as "long-loads" } from "./exact-times.ts";
+export { checkMixedTtls as "mixed-ends" } from "./mixed-expiries.ts";
+export { checkLoaderBackoff as "pauses" } from "./exact-times.ts";
+export { checkSteppedClocks as "stepped-clocks" } from "./stepped-clocks.ts";
+export { checkWaitingWrites as "waiting-writes" } from "./exact-times.ts";

@@ -1,32 +1,15 @@
-import type { Fuzzer } from "../harness/fuzzer.ts";
-import { checkStartsOnFullDisk } from "./full-disk-starts.ts";
-import { checkDiskCalls } from "./file-disk.ts";
-import { checkFolderOwners } from "./folder-lock.ts";
-import { checkFolderRace } from "./folder-races.ts";
-import { checkJournalBytes } from "./log-format.ts";
-import { checkJournalSteps } from "./record-log.ts";
-import { checkOtherReleases } from "./other-releases.ts";
-import { checkPromisesAndVotes } from "./promises-and-votes.ts";
-import { checkReadJournals } from "./read-log.ts";
-import { checkReserves } from "./disk-reserve.ts";
-import { checkSnapshotFiles } from "./snapshot-files.ts";
-import { checkExportFaults } from "./export-faults.ts";
-import { checkJournalFaults } from "./file-faults.ts";
-import { checkWaitingRequests } from "./waiting-requests.ts";
-
-export const WAL_FUZZERS = {
-  "cramped-starts": checkStartsOnFullDisk,
-  "disk-calls": checkDiskCalls,
-  "folder-owners": checkFolderOwners,
-  "folder-race": checkFolderRace,
-  "journal-bytes": checkJournalBytes,
-  "journal-steps": checkJournalSteps,
-  "other-releases": checkOtherReleases,
-  "promises-and-votes": checkPromisesAndVotes,
-  "read-journals": checkReadJournals,
-  reserves: checkReserves,
-  "snapshot-files": checkSnapshotFiles,
-  "unlucky-export": checkExportFaults,
-  "unlucky-journal": checkJournalFaults,
-  "waiting-requests": checkWaitingRequests,
-} as const satisfies Record<string, Fuzzer>;
+/** Exports each fuzzer of this folder under the name by which plans select it. */
+export { checkStartsOnFullDisk as "cramped-starts" } from "./full-disk-starts.ts";
+export { checkDiskCalls as "disk-calls" } from "./file-disk.ts";
+export { checkFolderOwners as "folder-owners" } from "./folder-lock.ts";
+export { checkFolderRace as "folder-race" } from "./folder-races.ts";
+export { checkJournalBytes as "journal-bytes" } from "./log-format.ts";
+export { checkJournalSteps as "journal-steps" } from "./record-log.ts";
+export { checkOtherReleases as "other-releases" } from "./other-releases.ts";
+export { checkPromisesAndVotes as "promises-and-votes" } from "./promises-and-votes.ts";
+export { checkReadJournals as "read-journals" } from "./read-log.ts";
+export { checkReserves as "reserves" } from "./disk-reserve.ts";
+export { checkSnapshotFiles as "snapshot-files" } from "./snapshot-files.ts";
+export { checkExportFaults as "unlucky-export" } from "./export-faults.ts";
+export { checkJournalFaults as "unlucky-journal" } from "./file-faults.ts";
+export { checkWaitingRequests as "waiting-requests" } from "./waiting-requests.ts";
