@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
 import { findFailure, fuzz } from "./runner/fuzz.ts";
 import * as LOADING_FUZZERS from "../../sim/cache/fuzzers/loading/index.ts";
+import { NAMED_FUZZERS } from "../../sim/cache/fuzzers/named-fuzzers.ts";
 import { amount } from "../support/depth.ts";
 
 fuzz(LOADING_FUZZERS, amount(1, 2));
 
 test("the load-callers fuzzer allows a caller to share a later load after waiting for a stale one", async () => {
   // The last of these runs draws that case.
-  expect(await findFailure(LOADING_FUZZERS["load-callers"], { seed: 270_102, runs: 47 })).toBeNull();
+  expect(await findFailure(NAMED_FUZZERS["load-callers"], { seed: 270_102, runs: 47 })).toBeNull();
 });
