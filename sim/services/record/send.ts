@@ -4,7 +4,7 @@ import net from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Variables } from "../init/draft.ts";
 import type { Client } from "../workloads/generated-workload.ts";
-import { originsOf } from "../workloads/recorded/load-recorded.ts";
+import { originsOf } from "../workloads/recorded/replay/fault-free-replays.ts";
 import { inputOf } from "../workloads/recorded/replay/inputs.ts";
 import { recordedContent } from "../workloads/recorded/replay/recorded-values.ts";
 import {

@@ -3,18 +3,14 @@ import { pushTo } from "../../engine/kernel/collections.ts";
 import { waitUntilListening } from "./listening.ts";
 import { type ExpectedResource, type Patience, readBack, type Reading } from "./read-back.ts";
 
+type Reader = Patience & { readonly machine: string };
+
 /** Longer than the built-in service scenarios, so that any resource that expires during them also expires in the fault-free run. */
 const EXPIRY_WAIT_MS = 30_000;
 
 /** Lets short-lived resources expire. Background work may end the program meanwhile, so this also waits for its restart. */
-export async function waitForExpiry(
-  { client }: Patience,
-  {
-    machine,
-    port,
-    hasResources,
-  }: { readonly machine: string; readonly port: number; readonly hasResources: boolean },
-): Promise<void> {
+export async function waitForExpiry(reader: Reader, port: number, hasResources: boolean): Promise<void> {
+  const { client, machine } = reader;
   if (hasResources) await client.sleep(EXPIRY_WAIT_MS);
   await waitUntilListening(client, machine, port);
 }
@@ -34,7 +30,7 @@ interface Lasting<Sent, Write> {
  * @param isHidden whether a resource was never readable, such as a draft
  */
 export async function measureDurability<Sent, Write>(
-  reader: Patience & { readonly machine: string },
+  reader: Reader,
   resources: readonly ExpectedResource<Sent>[],
   writeOf: (resource: ExpectedResource<Sent>) => Write,
   isHidden: (creation: Sent) => boolean = () => false,

@@ -1,5 +1,6 @@
 /** Encodes query strings and request bodies, for both generated and recorded requests. */
 import type { EncodedRequest } from "./send-request.ts";
+import { fieldsOf } from "./openapi/json.ts";
 
 const BOUNDARY = "simulated-form-boundary";
 
@@ -49,3 +50,9 @@ export function encodeMultipart(parts: readonly FormPart[]): NonNullable<Encoded
     ? chunks.join("")
     : new Uint8Array(Buffer.concat(chunks.map((chunk) => Buffer.from(chunk))));
 }
+
+/** Lists the fields of an object as `[name, value]`, with one pair for each item of an array. */
+export const pairsOf = (fields: unknown): [string, unknown][] =>
+  Object.entries(fieldsOf(fields)).flatMap(([name, value]) =>
+    [value].flat().map((each): [string, unknown] => [name, each]),
+  );

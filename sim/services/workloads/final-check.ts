@@ -20,6 +20,8 @@ export interface Checked {
   readonly problems: Problem[];
 }
 
+export type LostEntry<Sent> = Readonly<Record<"post" | "listing", Sent>>;
+
 /** What the final check needs from a workload. `Sent` is the workload's type for a request with its response. */
 export interface CheckTarget<Sent> {
   readonly machines: readonly string[];
@@ -30,7 +32,7 @@ export interface CheckTarget<Sent> {
   /** Returns the resources to read back. It is called after signing in, which may have switched to another account. */
   readonly resources: () => readonly ExpectedResource<Sent>[];
   /** Finds entries that are missing from a list, for collections whose items cannot be read individually. */
-  readonly lostEntries?: () => AsyncIterable<{ readonly post: Sent; readonly answer: Sent }>;
+  readonly lostEntries?: () => AsyncIterable<LostEntry<Sent>>;
   /** Functions that resend the requests that never failed in the fault-free run. Each may depend on the results of earlier ones. */
   readonly probes: () => Iterable<(attempt: number) => Promise<Sent>>;
 }
@@ -64,8 +66,8 @@ async function check<Sent>(target: CheckTarget<Sent>, patience: Patience, checke
     return void problems.push(lastingFailure(quote(rejected)));
   await checkResources(target, patience, checked);
   if (problems.some((problem) => problem.check === "no-lasting-5xx")) return;
-  for await (const { post, answer } of target.lostEntries?.() ?? [])
-    problems.push(lostWrite(quote(post), quote(answer), "unlisted"));
+  for await (const { post, listing } of target.lostEntries?.() ?? [])
+    problems.push(lostWrite(quote(post), quote(listing), "unlisted"));
   for (const probe of target.probes()) {
     const sent = await retried(patience, probe, (each) => !hasFailed(each));
     checked.calls++;
@@ -82,12 +84,8 @@ async function checkResources<Sent>(
 ): Promise<void> {
   const [lost, failed] = [new Set<string>(), new Set<string>()];
   const writeOf = ({ creation, deletion }: ExpectedResource<Sent>): Quoted => quote(deletion ?? creation);
-  for await (const reading of readBack(
-    patience,
-    machines,
-    resources(),
-    (each) => !lost.has(writeOf(each).label),
-  )) {
+  const isNeeded = (resource: ExpectedResource<Sent>): boolean => !lost.has(writeOf(resource).label);
+  for await (const reading of readBack(patience, machines, resources(), isNeeded)) {
     const { result, verdict, response, creation, deletion, confirmLoss } = reading;
     if (result === "unknown") continue;
     if (result === "failed") {
@@ -113,7 +111,7 @@ export interface Quoted {
   readonly request: string;
   readonly operation: string;
   readonly status: number;
-  readonly answer: string;
+  readonly response: string;
 }
 
 const READ_RESULTS = {
@@ -135,15 +133,15 @@ function lostWrite(
     check: result === "shown" ? "deleted-stays-deleted" : "created-stays-readable",
     route: write.label,
     summary: `${write.request} was acknowledged with ${write.status} (${write.operation}), but at the end ${read.request} ${READ_RESULTS[result]}`,
-    note: `The last answer: ${read.answer}`,
+    note: `The last answer: ${read.response}`,
     operations: [creator ?? [], write.operation].flat(),
   };
 }
 
-const lastingFailure = ({ label, request, answer }: Quoted): Problem => ({
+const lastingFailure = ({ label, request, response }: Quoted): Problem => ({
   check: "no-lasting-5xx",
   route: label,
   summary: `${request} kept failing until the end, when no fault was active`,
-  note: `The last answer: ${answer}`,
+  note: `The last answer: ${response}`,
   operations: [],
 });

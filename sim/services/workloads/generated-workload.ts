@@ -215,16 +215,16 @@ export const noteOf = (text: string, names: readonly string[]): string[] =>
   names.length === 0 ? [] : [`${text}: ${listed(names)}`];
 
 /** Merges the notes of all variants. A note that applies to only some variants is prefixed with the variant's name. */
-export function notesOf(byVariant: ReadonlyMap<string, { readonly notes: readonly string[] }>): string[] {
-  const isShared = (note: string): boolean =>
-    [...byVariant.values()].every(({ notes }) => notes.includes(note));
-  return [
-    ...new Set(
-      [...byVariant].flatMap(([variant, { notes }]) =>
-        notes.map((note) => (isShared(note) ? note : `${variant}: ${note}`)),
-      ),
-    ),
-  ];
+export function notesOf<T>(
+  baselines: ReadonlyMap<string, T>,
+  notesIn: (baseline: T) => readonly string[],
+): string[] {
+  const all = [...baselines].map(([variant, baseline]) => ({ variant, notes: notesIn(baseline) }));
+  const isShared = (note: string): boolean => all.every(({ notes }) => notes.includes(note));
+  const merged = all.flatMap(({ variant, notes }) =>
+    notes.map((note) => (isShared(note) ? note : `${variant}: ${note}`)),
+  );
+  return [...new Set(merged)];
 }
 
 export function settingsOf<T>(schema: z.ZodType<T>, given: unknown): T {

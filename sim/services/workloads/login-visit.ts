@@ -4,6 +4,8 @@ import { cookieHeader, type CookieJar, cookiesFor, cookiesOf, keepCookies, withC
 import { jsonOf, leavesOf } from "./openapi/json.ts";
 import { LOGIN_PAGE } from "./request-names.ts";
 import { type Connection, jsonRequest, sendRequest } from "./send-request.ts";
+import type { Served } from "./openapi/served-description.ts";
+import { CONTENT_TYPES } from "./encode-request.ts";
 
 export interface LoginAnswer {
   readonly isAccepted: boolean;
@@ -24,7 +26,6 @@ export interface LoginVisit {
 }
 
 export const CSRF = /[cx]srf|authenticity|verificationtoken|antiforgery/i;
-const FORM_TYPE = "application/x-www-form-urlencoded";
 const ANSWER_LENGTH_MAX = 200;
 
 export function createLoginVisit(
@@ -42,7 +43,10 @@ export function createLoginVisit(
 
   async function send(path: string, fields?: object, isForm = false, hasMoved = false): Promise<LoginAnswer> {
     const form = { ...fields, ...(csrf?.field !== undefined && { [csrf.field]: csrf.token }) };
-    const asForm = { headers: { "content-type": FORM_TYPE }, body: String(new URLSearchParams(form)) };
+    const asForm = {
+      headers: { "content-type": CONTENT_TYPES.form },
+      body: String(new URLSearchParams(form)),
+    };
     const request = { ...jsonRequest(path, fields), ...(isForm && fields && asForm) };
     // `path` may also be an operation such as `mutation login`, or the URL of another service.
     const isPath = path.startsWith("/");
@@ -89,13 +93,8 @@ export function createLoginVisit(
 }
 
 /** Whether the response is the usual redirect after a form submission. It does not show whether the form was accepted. */
-export const isFormRedirect = ({
-  status,
-  location = "",
-}: {
-  status: number;
-  location?: string | undefined;
-}): boolean => (status === 302 || status === 303) && !LOGIN_PAGE.test(location);
+export const isFormRedirect = ({ status, location = "" }: Omit<Served, "text">): boolean =>
+  (status === 302 || status === 303) && !LOGIN_PAGE.test(location);
 
 /** Resolves a URL against `base` and returns its path and query. The host is dropped, since it is the production host. */
 export function targetOf(link: string, base: string): string {

@@ -37,11 +37,8 @@ export const isServerFailure = (status: number): boolean => status === 0 || stat
 export type ReadResult = "shown" | "other" | "empty" | "missing" | "failed" | "unknown";
 
 export function resultOfRead(
-  {
-    status,
-    body,
-    isAccepted,
-  }: { readonly status: number; readonly body: unknown; readonly isAccepted: boolean },
+  { status, body }: { readonly status: number; readonly body: unknown },
+  isAccepted: boolean,
   showsResource: () => boolean,
 ): ReadResult {
   if (isServerFailure(status)) return "failed";

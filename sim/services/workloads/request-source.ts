@@ -2,6 +2,7 @@
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { Effect } from "../stores/effect.ts";
+import { valueAt } from "./openapi/json.ts";
 
 /** A request whose input may refer to the output of an earlier request. See `referenceTo`. */
 export type TrialRequest = Pick<PlanOperation, "f" | "key" | "input" | "user">;
@@ -26,7 +27,7 @@ export interface RequestChoice {
   readonly half?: 0 | 1;
   /** Adds an `Idempotency-Key` header, which is the same for equal values. */
   readonly hasKey?: boolean;
-  /** The index of the strategy that fills in the request, below `styleCount`. Each is tried until the service accepts the request. */
+  /** Selects one of `styleCount` strategies for filling in the request. They are tried in turn until the service accepts one. */
   readonly style: number;
   /** The id of another recorded request of the same kind, to use in place of the default one. */
   readonly recorded?: string;
@@ -72,7 +73,7 @@ export interface SessionReplay {
   readonly requests: readonly PlanOperation[];
   /** The number of requests that were rejected, plus the number of writes that stored nothing. */
   readonly missCount: number;
-  /** Makes this replay's intermediate states the checkpoints from which searches start. */
+  /** Makes the search use this replay: each request will be tested in the state that it had here. */
   adopt(): void;
 }
 
@@ -94,15 +95,15 @@ export interface RecordedSession {
   repeatsOf(f: string): string[];
 }
 
-/** Whether a request in `before` replays a recorded session. The state after each such request is a checkpoint. */
+/** Whether a planned request belongs to the replay of a recording. The state after each such request can be restored. */
 export const isReplayed = ({ client }: PlanOperation): boolean => client === "setup";
 
-/** A recorded request with the same shape as an earlier one. */
+/** A recorded request that has the same route and fields as an earlier one, and changes the same tables. */
 export interface Repeat {
-  /** The operation of the first request with this shape. */
+  /** The operation name of the first such request. */
   readonly first: string;
   readonly isRead: boolean;
-  /** True if this is the first request of its shape to change the same row as a write of another shape. */
+  /** True if the request changes the same row as a different kind of write, and no earlier request like it did. */
   readonly hasNewConflict?: boolean;
 }
 
@@ -154,7 +155,7 @@ export function withFieldSet(data: Data, { path: [name, ...path], value }: BodyF
     : { ...(data as Record<string, Data>), [name]: inner };
 }
 
-/** Setup requests use `values` seeds from this number up, so that their strings differ from those of later requests. */
+/** Requests that create resources during setup use seeds from this number up, so that their strings differ from later ones. */
 export const SETUP_VALUES = 1000;
 
 /** Logs in both users and returns the results. There is only one if the `login` function ignores `user`. */
@@ -189,11 +190,8 @@ export function withReferencesResolved(input: Data, outputs: ReadonlyMap<string,
   return JSON.parse(JSON.stringify(input), (_name, value: unknown): unknown => {
     const [, request = "", path = "", type] = (typeof value === "string" && REFERENCE.exec(value)) || [];
     if (!outputs.has(request)) return value;
-    const names = path.split("/").slice(1).map(decodeURIComponent);
-    const found = names.reduce<unknown>(
-      (outer, name) => Reflect.get(Object(outer), name),
-      outputs.get(request),
-    );
-    return type === undefined ? (found ?? null) : type === "text" ? String(found) : Number(found);
+    const found = valueAt(outputs.get(request), path.split("/").slice(1).map(decodeURIComponent));
+    if (type === undefined) return found ?? null;
+    return type === "text" ? String(found) : Number(found);
   }) as Data;
 }

@@ -47,7 +47,8 @@ export function descriptionOf(table: Readonly<Record<string, Shape>>): Record<st
     }));
     const { $query, ...fields } = fieldsOf(shape);
     const isBodyless = !method.startsWith("P") && Object.keys(fields).length === 0;
-    const body = isObject($query) ? (isBodyless ? null : (fields as Shape)) : shape;
+    const besideQuery = isBodyless ? null : (fields as Shape);
+    const body = isObject($query) ? besideQuery : shape;
     const { $optional, ...needed } = fieldsOf($query);
     const inQuery = [
       ...[...new URLSearchParams(query), ...Object.entries(needed)].map((entry) => parameterOf(entry, true)),

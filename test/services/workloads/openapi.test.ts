@@ -8,7 +8,7 @@ import { encodeRequest, pathOf } from "../../../sim/services/workloads/openapi/e
 import type { Exchange } from "../../../sim/services/workloads/openapi/exchange.ts";
 import { expectationsOf } from "../../../sim/services/workloads/openapi/expectations.ts";
 import { drawInput } from "../../../sim/services/workloads/openapi/inputs.ts";
-import { createKnownIds } from "../../../sim/services/workloads/openapi/known-ids.ts";
+import { KnownIds } from "../../../sim/services/workloads/openapi/known-ids.ts";
 import { readDescription } from "../../../sim/services/workloads/openapi/read-description.ts";
 import {
   type Input,
@@ -145,7 +145,7 @@ describe("resources", () => {
   type Step = readonly [label: string, input: Input, answer: Partial<Exchange>];
 
   function after(...steps: readonly Step[]) {
-    const ids = createKnownIds(new Set());
+    const ids = new KnownIds();
     const exchanges = steps.map(([label, input, answer], ms): Exchange => {
       const route = named(label);
       return {

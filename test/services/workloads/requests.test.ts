@@ -4,7 +4,7 @@ import { createApiRequests } from "../../../sim/services/workloads/openapi/colli
 import { encodeRequest } from "../../../sim/services/workloads/openapi/encode-request.ts";
 import { drawInput } from "../../../sim/services/workloads/openapi/inputs.ts";
 import { type Fields, fieldsOf, jsonOf } from "../../../sim/services/workloads/openapi/json.ts";
-import { createKnownIds } from "../../../sim/services/workloads/openapi/known-ids.ts";
+import { KnownIds } from "../../../sim/services/workloads/openapi/known-ids.ts";
 import { checkOverrides, withIdSources } from "../../../sim/services/workloads/openapi/overrides.ts";
 import { readDescription } from "../../../sim/services/workloads/openapi/read-description.ts";
 import { type Route, routesOf, withCreations } from "../../../sim/services/workloads/openapi/routes.ts";
@@ -289,7 +289,7 @@ test("a collection that the client names is the same in later requests", () => {
     "GET /classes/:className/:objectId": null,
     "PUT /classes/:className/:objectId": {},
   });
-  const ids = createKnownIds(new Set());
+  const ids = new KnownIds();
   const [route, input] = [routeOf("POST /classes/{className}"), { path: { className: "games" } }];
   const body = { objectId: "x7" };
   ids.learn({ operation: "a", route, input, path: "", startMs: 0, endMs: 0, status: 201, body });

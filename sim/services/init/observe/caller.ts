@@ -7,7 +7,7 @@ import { isFormRedirect } from "../../workloads/login-visit.ts";
 import { encodeRequest, pathOf } from "../../workloads/openapi/encode-request.ts";
 import type { Exchange } from "../../workloads/openapi/exchange.ts";
 import { drawInput } from "../../workloads/openapi/inputs.ts";
-import { createKnownIds } from "../../workloads/openapi/known-ids.ts";
+import { KnownIds } from "../../workloads/openapi/known-ids.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { type Overrides, routeWith, withIdSources, withShape } from "../../workloads/openapi/overrides.ts";
 import type { Input, Route } from "../../workloads/openapi/routes.ts";
@@ -57,7 +57,7 @@ const WAIT_MS_MAX = 35 * 60_000;
 const SILENCES_MAX = 4;
 
 export function createCaller(client: Client, machine: string, port: number, reads: RequestWatch): Caller {
-  let ids = createKnownIds(new Set());
+  let ids = new KnownIds();
   let linked = new Map<string, Route>();
   const exchanges: Explored[] = [];
   /** The routes by label, as they were before `useIds` told them where to get their ids. */
@@ -113,7 +113,7 @@ export function createCaller(client: Client, machine: string, port: number, read
       linked = new Map(
         withIdSources(routes, sources).flatMap((each) => (same.has(each) ? [] : [[each.label, each]])),
       );
-      ids = createKnownIds(new Set());
+      ids = new KnownIds();
       for (const { route, ...each } of exchanges)
         ids.learn({ ...each, route: linked.get(route.label) ?? unlinked.get(route.label) ?? route });
     },

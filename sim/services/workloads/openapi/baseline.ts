@@ -117,7 +117,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   const { calls, hidden, cut } = await callAll(reader);
   const expectations = expectationsOf(exchanges, () => true);
   const hasResources = expectations.length > 0 || hasLists(session);
-  await waitForExpiry(reader, { machine: reader.machine, port: api.port, hasResources });
+  await waitForExpiry(reader, api.port, hasResources);
   const secondRefusal = await logIn(reader);
   const { created, deleted } = await measureDurability(
     reader,

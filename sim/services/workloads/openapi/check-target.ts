@@ -84,8 +84,8 @@ function mayLockOut({ route, input, status }: Exchange): boolean {
 function quoted(exchange: Exchange): Quoted {
   const { route, path, input, operation, status } = exchange;
   const words = route.procedure ? [route.label, ...Object.values(input.path ?? {})] : [route.method, path];
-  const answer = shortened(answerText(exchange), ANSWER_LENGTH_MAX);
-  return { label: route.label, request: words.join(" "), operation, status, answer };
+  const response = shortened(answerText(exchange), ANSWER_LENGTH_MAX);
+  return { label: route.label, request: words.join(" "), operation, status, response };
 }
 
 export function schemaProblems({ route, status, mismatch }: Exchange, { mismatched }: Baseline): Problem[] {

@@ -42,7 +42,8 @@ function inline(value: unknown, parameter: Fields, escape: (text: string) => str
   const items = hasPairs
     ? Object.entries(value).map(([key, each]) => `${escape(key)}=${escape(plain(each))}`)
     : itemsOf(value).map(escape);
-  const prefix = style === "label" ? "." : style !== "matrix" ? "" : hasPairs ? ";" : `;${textOf(name)}=`;
+  let prefix = style === "label" ? "." : "";
+  if (style === "matrix") prefix = hasPairs ? ";" : `;${textOf(name)}=`;
   return prefix + items.join(isExploded && prefix !== "" ? prefix : ",");
 }
 
@@ -174,8 +175,8 @@ function formParts(
     encoding["contentType"] ?? schemas.map((each) => each["contentMediaType"]).find(Boolean),
   );
   return [field].flat().map((each) => {
-    const type =
-      concreteType(stated, isFile) || (isFile ? "text/plain" : isObject(each) ? "application/json" : "");
+    const usual = isObject(each) ? "application/json" : "";
+    const type = concreteType(stated, isFile) || (isFile ? "text/plain" : usual);
     const subtype = type.replaceAll(/.*\/|[+;].*/g, "");
     return {
       name,

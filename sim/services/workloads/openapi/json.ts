@@ -10,6 +10,14 @@ export const listOf = (value: unknown): readonly unknown[] => (Array.isArray(val
 export const textOf = (value: unknown): string => (typeof value === "string" ? value : "");
 export const isId = (value: unknown): value is Id => typeof value === "number" || textOf(value) !== "";
 
+/** Follows a path of field names and array indexes. Returns undefined if it leads nowhere. */
+export const valueAt = (data: unknown, path: readonly string[]): unknown =>
+  path.reduce<unknown>((outer, name) => Reflect.get(Object(outer), name), data);
+
+/** Decodes one segment of a JSON Pointer. */
+export const unescapePointer = (segment: string): string =>
+  segment.replaceAll("~1", "/").replaceAll("~0", "~");
+
 export function mapFields<T>(value: unknown, change: (field: unknown, name: string) => T): Record<string, T> {
   return Object.fromEntries(
     Object.entries(fieldsOf(value)).map(([name, field]) => [name, change(field, name)]),

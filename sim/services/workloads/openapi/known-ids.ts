@@ -16,6 +16,8 @@ import {
   plainName,
   stemOf,
   textOf,
+  unescapePointer,
+  valueAt,
   wordsOf,
 } from "./json.ts";
 import { type Input, nameInSource, type Route } from "./routes.ts";
@@ -34,30 +36,29 @@ interface Resource {
   isDeleted: boolean;
 }
 
-export interface KnownIds {
-  /** Collects the ids in a response. If the request created a resource, this also sets `exchange.created`. */
-  learn(exchange: Exchange): void;
-  /** Replaces the made-up ids in `input` with known ones, preferring resources that `operation` created itself. */
-  fill(route: Route, input: Input, operation: string): Input;
-}
-
 /** Writes target only this many of the oldest resources, so that they conflict, and the rest stay untouched for the final check. */
 const CONTENDED = 2;
 const LISTED_MAX = 20;
 /** Ids that are not the target of a write are chosen from this many of the newest resources. */
 const CANDIDATES_MAX = 200;
 
-/** @param fixed the field names whose values the user configured, which are never replaced */
-export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
+export class KnownIds {
+  /** The field names whose values the user configured, which are never replaced. */
+  private readonly fixed: ReadonlySet<string>;
   /** Indexes of the known resources. Each list is ordered oldest first. */
-  const [byKind, byParent, byField] = [
-    new Map<string, Resource[]>(),
-    new Map<string, Resource[]>(),
-    new Map<string, Resource[]>(),
-  ];
-  const ofKind = (kind: string): readonly Resource[] => byKind.get(kind) ?? [];
+  private readonly byKind = new Map<string, Resource[]>();
+  private readonly byParent = new Map<string, Resource[]>();
+  private readonly byField = new Map<string, Resource[]>();
+  /** The ids of objects nested in responses, such as a product's `variants`, keyed by the stem of the field name. */
+  private readonly nested = new Map<string, Id[]>();
 
-  function add(
+  constructor(fixed: Iterable<string> = []) {
+    this.fixed = new Set(fixed);
+  }
+
+  private readonly ofKind = (kind: string): readonly Resource[] => this.byKind.get(kind) ?? [];
+
+  private add(
     kind: string,
     leaves: ReturnType<typeof leavesOf>,
     { route, input }: Exchange,
@@ -70,25 +71,23 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
     const parents = new Map(route.slots.map((slot) => [slot.kind, input.path?.[slot.name]]));
     const resource = { kind, creator, fields, parents, ids: new Map(), isDeleted: false };
     const id = idOf(resource, "id");
-    if (creator === undefined && ofKind(kind).some((each) => idOf(each, "id") === id)) return resource;
-    pushTo(byKind, kind, resource);
+    if (creator === undefined && this.ofKind(kind).some((each) => idOf(each, "id") === id)) return resource;
+    pushTo(this.byKind, kind, resource);
     for (const [parent, parentId] of parents)
-      if (parent !== kind) pushTo(byParent, keyOf(parent, parentId), resource);
-    for (const name of fields.keys()) pushTo(byField, name, resource);
+      if (parent !== kind) pushTo(this.byParent, keyOf(parent, parentId), resource);
+    for (const name of fields.keys()) pushTo(this.byField, name, resource);
     return resource;
   }
 
-  /** The ids of objects nested in responses, such as a product's `variants`, keyed by the stem of the field name. */
-  const nested = new Map<string, Id[]>();
-
-  function learnNested({ body }: Exchange): void {
+  private learnNested({ body }: Exchange): void {
+    const { nested } = this;
     for (const [name, { id, _id }] of objectsIn(body)) {
       const [known, own] = [nested.get(stemOf(name)) ?? [], id ?? _id];
       if (isId(own) && known.length < LISTED_MAX && !known.includes(own)) pushTo(nested, stemOf(name), own);
     }
   }
 
-  function learnCreation(exchange: Exchange): void {
+  private learnCreation(exchange: Exchange): void {
     const { route, input, body, location, operation } = exchange;
     const { kind = route.kind, read, links } = route.creates ?? {};
     const name = read?.slots.at(-1)?.name ?? "id";
@@ -102,7 +101,7 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
       isId(body) && /^[\w-]+$/.test(String(body)) ? { id: body } : body,
       input.body,
     ];
-    const resource = add(kind, sources.flatMap(leavesOf), exchange, operation);
+    const resource = this.add(kind, sources.flatMap(leavesOf), exchange, operation);
     const id = idOf(resource, name);
     if (read === undefined || id === undefined) return;
     const path = Object.fromEntries(
@@ -114,130 +113,125 @@ export function createKnownIds(fixed: ReadonlySet<string>): KnownIds {
     exchange.created = { id: String(id), read: { path }, path: pathOf(read, { path }) };
   }
 
-  return {
-    learn(exchange) {
-      const { route, input, body } = exchange;
-      const last = route.slots.at(-1)?.name ?? "";
-      if (route.isItem && (isNotFound(exchange) || (route.method === "DELETE" && isSuccess(exchange)))) {
-        const id = input.path?.[last];
-        for (const each of ofKind(route.kind)) if (idOf(each, last) === id) each.isDeleted = true;
-        for (const each of byParent.get(keyOf(route.kind, id)) ?? []) each.isDeleted = true;
-      }
-      if (!isSuccess(exchange)) return;
-      if (route.method === "DELETE" && route.slots.length === 0)
-        for (const [name, id] of leavesOf([input.query, input.body]))
-          for (const each of route.idKinds?.has(name) ? ofKind(route.idKinds.get(name) as string) : [])
-            if (String(idOf(each, nameInSource(route, name))) === String(id)) each.isDeleted = true;
-      if (route.method === "GET") learnNested(exchange);
-      if (route.creates !== undefined || (route.method === "POST" && !route.isItem)) learnCreation(exchange);
-      else if (route.method === "GET" && !route.isItem) {
-        for (const item of itemsIn(body).slice(0, LISTED_MAX)) add(route.kind, leavesOf(item), exchange);
-      }
-    },
+  /** Collects the ids in a response. If the request created a resource, this also sets `exchange.created`. */
+  learn(exchange: Exchange): void {
+    const { ofKind, byParent } = this;
+    const { route, input, body } = exchange;
+    const last = route.slots.at(-1)?.name ?? "";
+    if (route.isItem && (isNotFound(exchange) || (route.method === "DELETE" && isSuccess(exchange)))) {
+      const id = input.path?.[last];
+      for (const each of ofKind(route.kind)) if (idOf(each, last) === id) each.isDeleted = true;
+      for (const each of byParent.get(keyOf(route.kind, id)) ?? []) each.isDeleted = true;
+    }
+    if (!isSuccess(exchange)) return;
+    if (route.method === "DELETE" && route.slots.length === 0)
+      for (const [name, id] of leavesOf([input.query, input.body]))
+        for (const each of route.idKinds?.has(name) ? ofKind(route.idKinds.get(name) as string) : [])
+          if (String(idOf(each, nameInSource(route, name))) === String(id)) each.isDeleted = true;
+    if (route.method === "GET") this.learnNested(exchange);
+    if (route.creates !== undefined || (route.method === "POST" && !route.isItem))
+      this.learnCreation(exchange);
+    else if (route.method === "GET" && !route.isItem) {
+      for (const item of itemsIn(body).slice(0, LISTED_MAX)) this.add(route.kind, leavesOf(item), exchange);
+    }
+  }
 
-    fill(route, input, operation) {
-      const draw = createDraw(input.seed ?? 0);
-      const changes = isChange({ route });
-      /** The id chosen for each resource kind, so that the path and the body refer to the same resource. */
-      const chosen = new Map<string, unknown>();
+  /** Replaces the made-up ids in `input` with known ones, preferring resources that `operation` created itself. */
+  fill(route: Route, input: Input, operation: string): Input {
+    const { fixed, ofKind, byField, nested } = this;
+    const draw = createDraw(input.seed ?? 0);
+    const changes = isChange({ route });
+    /** The id chosen for each resource kind, so that the path and the body refer to the same resource. */
+    const chosen = new Map<string, unknown>();
 
-      function choose(kind: string, name: string, isTarget: boolean, label = name): Id | undefined {
-        const all = ofKind(kind).filter((each) => idOf(each, name) !== undefined);
-        const live = all.filter(({ isDeleted }) => !isDeleted);
-        const own = live.filter(({ creator }) => creator !== undefined);
-        const isOwnOnly = route.method === "DELETE" || all.some(({ creator }) => creator !== undefined);
-        const candidates = isTarget
-          ? (isOwnOnly ? own : live).slice(0, CONTENDED)
-          : live.slice(-CANDIDATES_MAX);
-        // Rank each resource independently, so that the choice stays the same when shrinking removes other resources.
-        const rank = (each: Resource): number =>
-          draw.at(label).uniform(each.creator ?? String(idOf(each, name)));
-        const resource =
-          own.findLast(({ creator }) => creator === operation) ??
-          candidates.map((each) => ({ each, rank: rank(each) })).sort((a, b) => a.rank - b.rank)[0]?.each;
-        if (resource === undefined) {
-          const isSpecific = !isTarget && plainName(name) !== "id";
-          return isSpecific
-            ? byField
-                .get(plainName(name))
-                ?.findLast(({ isDeleted }) => !isDeleted)
-                ?.fields.get(plainName(name))
-            : undefined;
+    function choose(kind: string, name: string, isTarget: boolean, label = name): Id | undefined {
+      const all = ofKind(kind).filter((each) => idOf(each, name) !== undefined);
+      const live = all.filter(({ isDeleted }) => !isDeleted);
+      const own = live.filter(({ creator }) => creator !== undefined);
+      const isOwnOnly = route.method === "DELETE" || all.some(({ creator }) => creator !== undefined);
+      const targets = isOwnOnly ? own : live;
+      const candidates = isTarget ? targets.slice(0, CONTENDED) : live.slice(-CANDIDATES_MAX);
+      // Rank each resource independently, so that the choice stays the same when shrinking removes other resources.
+      const rank = (each: Resource): number =>
+        draw.at(label).uniform(each.creator ?? String(idOf(each, name)));
+      const resource =
+        own.findLast(({ creator }) => creator === operation) ??
+        candidates.map((each) => ({ each, rank: rank(each) })).sort((a, b) => a.rank - b.rank)[0]?.each;
+      if (resource === undefined) {
+        const field = plainName(name);
+        if (isTarget || field === "id") return undefined;
+        const holder = byField.get(field)?.findLast(({ isDeleted }) => !isDeleted);
+        return holder?.fields.get(field);
+      }
+      for (const [parent, id] of resource.parents) if (!chosen.has(parent)) chosen.set(parent, id);
+      return idOf(resource, name);
+    }
+
+    /** Chooses an id for a field whose full name matches no resource kind, such as `fromAccountId` or `productVariantId`. */
+    function chooseByWords(noun: string, label: string): Id | undefined {
+      const kinds = [noun, wordsOf(noun).at(-1) ?? ""].map(stemOf);
+      const [, last = ""] = kinds;
+      const ids = kinds.flatMap((kind) => (ofKind(kind).length > 0 ? [] : (nested.get(kind) ?? [])));
+      return choose(last, "id", false, label) ?? ids[Math.floor(draw.uniform(label) * ids.length)];
+    }
+
+    function withIds(value: unknown, schema: unknown, label: string): unknown {
+      const parts = partsOf(schema);
+      if (Array.isArray(value))
+        return value.map((each, at) =>
+          withIds(each, { allOf: parts.map(({ items }) => items) }, `${label}/${at}`),
+        );
+      if (!isObject(value)) return value;
+      return mapFields(value, (field, name) => {
+        if (fixed.has(name)) return field;
+        const given = isId([field].flat()[0]) ? route.idKinds?.get(name) : undefined;
+        if (given !== undefined) {
+          const isTarget = changes && route.slots.length === 0;
+          const id = choose(given, nameInSource(route, name), isTarget, `${label}/${name}`);
+          return id === undefined ? field : inPlaceOf(field, id);
         }
-        for (const [parent, id] of resource.parents) if (!chosen.has(parent)) chosen.set(parent, id);
-        return idOf(resource, name);
-      }
+        // An `id` at the top level, or in an item of a batch update, identifies the resource being changed.
+        const isSelf = name === "id" && /^(?:(?:\/input)?\/\d+)?$/.test(label) && changes;
+        const noun = REFERENCE.exec(name)?.[1];
+        const inner = { allOf: parts.map(({ properties }) => fieldsOf(properties)[name]) };
+        if (noun === undefined && !isSelf) return withIds(field, inner, `${label}/${name}`);
+        const kind = noun === undefined || noun === "parent" ? route.kind : stemOf(noun);
+        const isNew = route.creates?.kind === kind && noun !== "parent" && !route.isItem;
+        if (isNew || (noun === "parent" && changes))
+          return isNew || isRequired(parts, name) ? field : undefined;
+        const id =
+          chosen.get(kind) ??
+          choose(kind, noun === "parent" ? "id" : name, isSelf, `${label}/${name}`) ??
+          (noun === undefined ? undefined : chooseByWords(noun, `${label}/${name}`));
+        if (!isId(id)) return isRequired(parts, name) ? field : undefined;
+        if (isOnSocket(route.method) && label.startsWith("/subscribe/")) chosen.set(kind, id);
+        return inPlaceOf(field, id);
+      });
+    }
 
-      /** Chooses an id for a field whose full name matches no resource kind, such as `fromAccountId` or `productVariantId`. */
-      function chooseByWords(noun: string, label: string): Id | undefined {
-        const kinds = [noun, wordsOf(noun).at(-1) ?? ""].map(stemOf);
-        const [, last = ""] = kinds;
-        const ids = kinds.flatMap((kind) => (ofKind(kind).length > 0 ? [] : (nested.get(kind) ?? [])));
-        return choose(last, "id", false, label) ?? ids[Math.floor(draw.uniform(label) * ids.length)];
-      }
-
-      function withIds(value: unknown, schema: unknown, label: string): unknown {
-        const parts = partsOf(schema);
-        if (Array.isArray(value))
-          return value.map((each, at) =>
-            withIds(each, { allOf: parts.map(({ items }) => items) }, `${label}/${at}`),
-          );
-        if (!isObject(value)) return value;
-        return mapFields(value, (field, name) => {
-          if (fixed.has(name)) return field;
-          const given = isId([field].flat()[0]) ? route.idKinds?.get(name) : undefined;
-          if (given !== undefined) {
-            const id = choose(
-              given,
-              nameInSource(route, name),
-              changes && route.slots.length === 0,
-              `${label}/${name}`,
-            );
-            return id === undefined ? field : inPlaceOf(field, id);
-          }
-          // An `id` at the top level, or in an item of a batch update, identifies the resource being changed.
-          const isSelf = name === "id" && /^(?:(?:\/input)?\/\d+)?$/.test(label) && changes;
-          const noun = REFERENCE.exec(name)?.[1];
-          const inner = { allOf: parts.map(({ properties }) => fieldsOf(properties)[name]) };
-          if (noun === undefined && !isSelf) return withIds(field, inner, `${label}/${name}`);
-          const kind = noun === undefined || noun === "parent" ? route.kind : stemOf(noun);
-          const isNew = route.creates?.kind === kind && noun !== "parent" && !route.isItem;
-          if (isNew || (noun === "parent" && changes))
-            return isNew || isRequired(parts, name) ? field : undefined;
-          const id =
-            chosen.get(kind) ??
-            choose(kind, noun === "parent" ? "id" : name, isSelf, `${label}/${name}`) ??
-            (noun === undefined ? undefined : chooseByWords(noun, `${label}/${name}`));
-          if (!isId(id)) return isRequired(parts, name) ? field : undefined;
-          if (isOnSocket(route.method) && label.startsWith("/subscribe/")) chosen.set(kind, id);
-          return inPlaceOf(field, id);
-        });
-      }
-
-      const path = { ...input.path };
-      for (const [at, { name, kind }] of route.slots.toReversed().entries()) {
-        const isNew = at === 0 && route.isItem && route.creates !== undefined && draw.uniform("new") < 0.7;
-        const isShared = route.slots.filter((slot) => slot.kind === kind).length > 1;
-        if (!fixed.has(name) && !isNew)
-          path[name] =
-            (isShared ? undefined : chosen.get(kind)) ??
-            choose(kind, name, changes && at === 0) ??
-            (route.isItem && at === 0
-              ? undefined
-              : choose(stemOf(name.replace(/_?(?:id|name)$/i, "")), name, false)) ??
-            path[name];
-        chosen.set(kind, path[name]);
-      }
-      const required = route.parameters.filter((each) => each["required"] === true).map(({ name }) => name);
-      const filled = {
-        ...input,
-        path,
-        query: withIds(input.query, { required }, ""),
-        body: withIds(input.body, route.body?.media["schema"], ""),
-      };
-      return JSON.parse(JSON.stringify(filled)) as Input;
-    },
-  };
+    const path = { ...input.path };
+    for (const [at, { name, kind }] of route.slots.toReversed().entries()) {
+      const isNew = at === 0 && route.isItem && route.creates !== undefined && draw.uniform("new") < 0.7;
+      const isShared = route.slots.filter((slot) => slot.kind === kind).length > 1;
+      if (!fixed.has(name) && !isNew)
+        path[name] =
+          (isShared ? undefined : chosen.get(kind)) ??
+          choose(kind, name, changes && at === 0) ??
+          (route.isItem && at === 0
+            ? undefined
+            : choose(stemOf(name.replace(/_?(?:id|name)$/i, "")), name, false)) ??
+          path[name];
+      chosen.set(kind, path[name]);
+    }
+    const required = route.parameters.filter((each) => each["required"] === true).map(({ name }) => name);
+    const filled = {
+      ...input,
+      path,
+      query: withIds(input.query, { required }, ""),
+      body: withIds(input.body, route.body?.media["schema"], ""),
+    };
+    return JSON.parse(JSON.stringify(filled)) as Input;
+  }
 }
 
 function inPlaceOf(field: unknown, id: Id): unknown {
@@ -263,9 +257,5 @@ function idOf(resource: Resource, parameter: string): Id | undefined {
 function follow(link: string, body: unknown): unknown {
   const [source, ...keys] = link.split("/");
   if (source !== "$response.body#") return undefined;
-  return keys.reduce(
-    (value, key) =>
-      Reflect.get(Object(value) as object, key.replaceAll("~1", "/").replaceAll("~0", "~")) as unknown,
-    body,
-  );
+  return valueAt(body, keys.map(unescapePointer));
 }

@@ -1,5 +1,5 @@
 /** Finds lost entries in a collection that has only `POST /notes` and `GET /notes`, by searching the list for the posted strings. */
-import { MARK_LENGTH_MIN } from "../final-check.ts";
+import { type LostEntry, MARK_LENGTH_MIN } from "../final-check.ts";
 import { retried } from "../read-back.ts";
 import { type Exchange, isSuccess } from "./exchange.ts";
 import { indexBy } from "./index-by.ts";
@@ -14,25 +14,12 @@ interface Entry {
   readonly isIn: (list: Exchange) => boolean;
 }
 
-interface Loss {
-  readonly post: Exchange;
-  readonly answer: Exchange;
-}
-
 /** Finds the GET route that lists what this route posts. Undefined if another write under the path could change the list. */
 function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   if (route.method !== "POST" || route.slots.length > 0 || route.creates?.read !== undefined)
     return undefined;
-  if (
-    routes.some(
-      (each) =>
-        each !== route &&
-        each.method !== "GET" &&
-        !isListener(each.method) &&
-        each.path.startsWith(route.path),
-    )
-  )
-    return undefined;
+  const writes = routes.filter((each) => each !== route && each.method !== "GET" && !isListener(each.method));
+  if (writes.some(({ path }) => path.startsWith(route.path))) return undefined;
   return routes.find(({ method, path }) => method === "GET" && path === route.path);
 }
 
@@ -67,8 +54,8 @@ export async function listedRoutes(reader: Reader): Promise<Set<Route>> {
     const list = listOf(route, reader.session);
     const entries = list === undefined ? [] : entriesOf(route);
     if (list === undefined || entries.length < 2) continue;
-    const answer = await send(reader, list, {});
-    if (entries.every(({ isIn }) => isIn(answer))) listed.add(route);
+    const listing = await send(reader, list, {});
+    if (entries.every(({ isIn }) => isIn(listing))) listed.add(route);
   }
   return listed;
 }
@@ -77,7 +64,10 @@ export const hasLists = (session: Session): boolean =>
   session.api.routes.some((route) => listOf(route, session) !== undefined);
 
 /** Yields at most one lost entry per route. */
-export async function* lostEntries(reader: Reader, listed: ReadonlySet<Route>): AsyncGenerator<Loss> {
+export async function* lostEntries(
+  reader: Reader,
+  listed: ReadonlySet<Route>,
+): AsyncGenerator<LostEntry<Exchange>> {
   const entriesOf = entriesIn(reader.session, (each) => !listed.has(each) && each.creates === undefined);
   for (const route of listed) {
     const lost = await lostEntry(reader, route, entriesOf(route));
@@ -86,21 +76,25 @@ export async function* lostEntries(reader: Reader, listed: ReadonlySet<Route>): 
 }
 
 /** Lists may be paginated or filtered, so a missing entry is lost only if posting it again shows it and lengthens the list. */
-async function lostEntry(reader: Reader, route: Route, entries: readonly Entry[]): Promise<Loss | undefined> {
+async function lostEntry(
+  reader: Reader,
+  route: Route,
+  entries: readonly Entry[],
+): Promise<LostEntry<Exchange> | undefined> {
   if (entries.length === 0) return undefined;
   const list = (): Promise<Exchange> => send(reader, listOf(route, reader.session) as Route, {});
-  const answer = await retried(
+  const listing = await retried(
     reader,
     list,
     (each) => entries.every(({ isIn }) => isIn(each)),
     () => false,
   );
-  const missing = entries.find(({ isIn }) => !isIn(answer));
-  if (missing === undefined || !isSuccess(answer)) return undefined;
+  const missing = entries.find(({ isIn }) => !isIn(listing));
+  if (missing === undefined || !isSuccess(listing)) return undefined;
   await send(reader, route, missing.post.input);
   const after = await list();
-  return missing.isIn(after) && lengthOf(after.body) === lengthOf(answer.body) + 1
-    ? { post: missing.post, answer }
+  return missing.isIn(after) && lengthOf(after.body) === lengthOf(listing.body) + 1
+    ? { post: missing.post, listing }
     : undefined;
 }
 

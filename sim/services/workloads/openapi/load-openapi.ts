@@ -80,7 +80,8 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
   const { routes: described, notes } = await loadRoutes(settings, context);
   const all = described.map((route) => withShape(route, overrideOf(route, settings.bodies)));
   checkOverrides(all, settings);
-  const chosen = without(all, exclude);
+  const unwanted = new Set(exclude.flatMap((pattern) => excludedBy(all, pattern)));
+  const chosen = all.filter((route) => !unwanted.has(route));
   if (chosen.length > OPERATIONS_MAX)
     throw new WorkloadError(
       `${chosen.length} operations are more than the limit of ${OPERATIONS_MAX}: leave some out, as with exclude: ["* /admin/*"], and test them with another machine file`,
@@ -108,7 +109,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
     weight: route.creates === undefined ? 1 : CREATION_WEIGHT,
     input: (draw: Draw) => drawInput(route, values, draw.int("seed", 0, 1e9)) as Data,
   });
-  const excluded = all.filter((route) => !chosen.includes(route));
+  const excluded = all.filter((route) => unwanted.has(route));
   const outcomesOf = (variant: string): Outcome[] => [
     ...(baselines.get(variant) as Baseline).outcomes,
     ...excluded.map((route) => ({ label: route.label, isWrite: isMeantToWrite(route), isExcluded: true })),
@@ -134,7 +135,7 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
     notes: [
       ...notes,
       ...noteOf("keywords that are not checked in responses", uncheckedKeywords(checkedSchemas)),
-      ...notesOf(baselines),
+      ...notesOf(baselines, (baseline) => baseline.notes),
     ],
     trials: {
       labels: new Map(routes.map(({ name, label }) => [name, label])),
@@ -185,15 +186,10 @@ export function matching(routes: readonly Route[], pattern: string): Route[] {
   return routes.filter((route) => namesOf(route).some((name) => test.test(name)));
 }
 
-function without(routes: readonly Route[], patterns: readonly string[]): Route[] {
-  const excluded = new Set<Route>();
-  for (const pattern of patterns) {
-    const found = matching(routes, pattern);
-    if (found.length === 0)
-      throw new WorkloadError(
-        `exclude: no operation matches "${pattern}"${didYouMean(pattern, routes.flatMap(namesOf))}`,
-      );
-    for (const route of found) excluded.add(route);
-  }
-  return routes.filter((route) => !excluded.has(route));
+function excludedBy(routes: readonly Route[], pattern: string): Route[] {
+  const found = matching(routes, pattern);
+  if (found.length > 0) return found;
+  throw new WorkloadError(
+    `exclude: no operation matches "${pattern}"${didYouMean(pattern, routes.flatMap(namesOf))}`,
+  );
 }

@@ -166,7 +166,7 @@ function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<stri
     return { method, path: `${item}/${action}`, kind: (isList && returned) || stemOf(action), key };
   }
   if (!isWrite) {
-    const listed = returned === undefined ? subject : isList ? returned : stemOf(action);
+    const listed = isList || returned === undefined ? (returned ?? subject) : stemOf(action);
     return { method, path: listed === subject ? `/${listed}` : `/${action}`, kind: listed };
   }
   // Put `password` in the path, so that the `init` command excludes this route, which could lock the user out.
@@ -213,7 +213,8 @@ function routeOf(procedure: Procedure, { key, ...place }: Place, taken: Set<stri
   function inputOf({ path, query: given = {}, body }: Input): unknown {
     // Input from the user's `login` function may already include the wrapper argument, which must not be added twice.
     const isBare = wrapper && (!(wrapper[0] in fieldsOf(body)) || wrapper[0] in propertiesOf(schema));
-    const sent = hasQuery ? given : isBare ? { [wrapper[0]]: body ?? {} } : body;
+    const wrapped = isBare ? { [wrapper[0]]: body ?? {} } : body;
+    const sent = hasQuery ? given : wrapped;
     return key === undefined ? sent : withValue(sent, key.at, typed(path?.[slotName(key)], key.schema));
   }
 

@@ -4,8 +4,9 @@
  */
 import { unescape } from "node:querystring";
 import { WorkloadError } from "../generated-workload.ts";
-import { type Fields, fieldsOf, isObject, listOf, textOf } from "./json.ts";
+import { type Fields, fieldsOf, isObject, listOf, textOf, unescapePointer } from "./json.ts";
 import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS, SUBTYPES } from "./schema-keywords.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 export interface Description {
   /** The resolved document. Recursive schemas become object cycles, and a `$ref` remains only where it was not followed. */
@@ -55,96 +56,115 @@ function kindOf(parent: Kind, key: string, value: unknown): Kind {
   if (parent === "schemas") return "schema";
   // The specifications do not allow a `$ref` for these keywords, but common tools accept one.
   if (isBare(value) && /^(?:enum|required|value)$/.test(key)) return "object";
-  if (parent === "schema")
-    return SUBSCHEMAS.has(key) ? "schema" : SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";
+  if (parent === "schema" && SUBSCHEMAS.has(key)) return "schema";
+  if (parent === "schema") return SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";
   if (key === "schema") return "schema";
   return /^(?:components|definitions|description|example|value|x-.*)$/.test(key) ? "data" : "object";
 }
 
-/** @throws WorkloadError if a reference has no target or refers to itself */
-export function resolveReferences(root: Fields, files: Files, name: string): Description {
-  const isOld = /^3(?:\.0|$)/.test(String(root["openapi"]));
-  const places = new Map<unknown, Place>();
+/** Finds the targets of references, and reads other files as they are needed. */
+class ReferenceTargets {
+  /** True for OpenAPI 3.0, whose schemas follow JSON Schema draft 4. */
+  readonly isOld: boolean;
+  readonly places = new Map<unknown, Place>();
+  readonly dynamicAnchors = new Map<string, Map<string, Fields>>();
+  readonly unfollowed = new Set<string>();
   /** The reference targets by URL: files, and schemas with an `$id` or an anchor. */
-  const byUrl = new Map<string, unknown>();
-  const dynamicAnchors = new Map<string, Map<string, Fields>>();
-  const [unfollowed, ignored] = [new Set<string>(), new Set<string>()];
-  /** A work queue, because long chains of schemas would overflow the stack if copied recursively. */
-  const pending: (() => void)[] = [];
+  private readonly byUrl = new Map<string, unknown>();
+  private readonly following = new Set<Fields>();
+  private readonly files: Files;
+  private readonly name: string;
 
-  function register(url: string, value: unknown): void {
-    if (!byUrl.has(url)) byUrl.set(url, value);
+  constructor(root: Fields, files: Files, name: string) {
+    [this.files, this.name] = [files, name];
+    this.isOld = /^3(?:\.0|$)/.test(String(root["openapi"]));
+    this.addFile(files.root, root);
   }
 
-  function index(value: unknown, outer: Place): void {
-    if (typeof value !== "object" || value === null || places.has(value)) return;
+  private register(url: string, value: unknown): void {
+    if (!this.byUrl.has(url)) this.byUrl.set(url, value);
+  }
+
+  private index(value: unknown, outer: Place): void {
+    if (typeof value !== "object" || value === null || this.places.has(value)) return;
     const { id, $id, $anchor, $dynamicAnchor } = value as Fields;
-    const own = textOf(isOld ? !isReference(value) && id : $id);
+    const own = textOf(this.isOld ? !isReference(value) && id : $id);
     const [base, fragment] = (own !== "" && splitUrl(own, outer.base)) || [outer.base, ""];
     const place = base === outer.base ? outer : { file: outer.file, base };
-    places.set(value, place);
-    register(base, value);
+    this.places.set(value, place);
+    this.register(base, value);
     for (const anchor of [fragment, $anchor, $dynamicAnchor])
-      if (textOf(anchor) !== "") register(`${base}#${textOf(anchor)}`, value);
+      if (textOf(anchor) !== "") this.register(`${base}#${textOf(anchor)}`, value);
     if (typeof $dynamicAnchor === "string")
-      dynamicAnchors.set(base, new Map(dynamicAnchors.get(base)).set($dynamicAnchor, value as Fields));
-    for (const each of Object.values(value)) index(each, place);
+      this.dynamicAnchors.set(
+        base,
+        new Map(this.dynamicAnchors.get(base)).set($dynamicAnchor, value as Fields),
+      );
+    for (const each of Object.values(value)) this.index(each, place);
   }
 
-  function addFile(file: string, content: unknown): void {
-    register(file, content);
-    index(content, { file, base: file });
+  private addFile(file: string, content: unknown): void {
+    this.register(file, content);
+    this.index(content, { file, base: file });
   }
 
-  function lookUp([url, fragment]: readonly [string, string]): unknown {
-    const resource = byUrl.get(url);
-    if (!/^(?:\/|$)/.test(fragment)) return byUrl.get(`${places.get(resource)?.base}#${fragment}`);
+  private lookUp([url, fragment]: readonly [string, string]): unknown {
+    const resource = this.byUrl.get(url);
+    if (!/^(?:\/|$)/.test(fragment)) return this.byUrl.get(`${this.places.get(resource)?.base}#${fragment}`);
     return fragment
       .split("/")
       .slice(1)
       .reduce((parent: unknown, step) => {
-        const key = step.replaceAll("~1", "/").replaceAll("~0", "~");
-        const owner = Object(isReference(parent) && !(key in parent) ? endOf(parent) : parent) as Fields;
+        const key = unescapePointer(step);
+        const owner = Object(isReference(parent) && !(key in parent) ? this.endOf(parent) : parent) as Fields;
         return Object.hasOwn(owner, key) ? owner[key] : undefined;
       }, resource);
   }
 
   /** Returns the reference's target, or undefined if the reference is not followed (a remote URL, for example). */
-  function targetOf(holder: Fields, keyword = "$ref"): unknown {
+  targetOf(holder: Fields, keyword = "$ref"): unknown {
     const reference = textOf(holder[keyword]);
-    const { file, base } = places.get(holder) as Place;
+    const { file, base } = this.places.get(holder) as Place;
     const [byId, byFile] = [splitUrl(reference, base), splitUrl(reference, file)];
-    const known = byId && lookUp(byId);
+    const known = byId && this.lookUp(byId);
     if (known !== undefined) return known;
     // Fall back to resolving against the file, because generators emit an `$id` but still mean the file's `#/components`.
-    if (byFile !== undefined && !byUrl.has(byFile[0]) && !REMOTE.test(reference)) {
-      const content = files.read(byFile[0], !base.startsWith("file:"));
-      if (content !== undefined) addFile(byFile[0], content);
+    if (byFile !== undefined && !this.byUrl.has(byFile[0]) && !REMOTE.test(reference)) {
+      const content = this.files.read(byFile[0], !base.startsWith("file:"));
+      if (content !== undefined) this.addFile(byFile[0], content);
     }
-    if (byFile === undefined || !byUrl.has(byFile[0])) return void unfollowed.add(reference);
-    const found = lookUp(byFile);
+    if (byFile === undefined || !this.byUrl.has(byFile[0])) return void this.unfollowed.add(reference);
+    const found = this.lookUp(byFile);
     if (found === undefined)
-      throw new WorkloadError(`${name}: the ${keyword} "${reference}" leads to nothing`);
+      throw new WorkloadError(`${this.name}: the ${keyword} "${reference}" leads to nothing`);
     return found;
   }
 
-  const following = new Set<Fields>();
-  function endOf(value: unknown): unknown {
+  /** Follows a chain of references to its end. */
+  endOf(value: unknown): unknown {
     if (!isReference(value)) return value;
-    if (following.has(value))
-      throw new WorkloadError(`${name}: the $ref "${value.$ref}" leads back to itself`);
-    following.add(value);
-    const end = endOf(targetOf(value));
-    following.delete(value);
+    if (this.following.has(value))
+      throw new WorkloadError(`${this.name}: the $ref "${value.$ref}" leads back to itself`);
+    this.following.add(value);
+    const end = this.endOf(this.targetOf(value));
+    this.following.delete(value);
     return end;
   }
+}
+
+/** @throws WorkloadError if a reference has no target or refers to itself */
+export function resolveReferences(root: Fields, files: Files, name: string): Description {
+  const targets = new ReferenceTargets(root, files, name);
+  const { isOld, places, dynamicAnchors, unfollowed } = targets;
+  const ignored = new Set<string>();
+  /** A work queue, because long chains of schemas would overflow the stack if copied recursively. */
+  const pending: (() => void)[] = [];
 
   function scopeOf(value: Fields, outer: Scope): Scope {
     const { base } = places.get(value) as Place;
     const own = [...(dynamicAnchors.get(base) ?? [])];
     if (own.every(([anchor]) => outer.anchors.has(anchor))) return outer;
-    if (!outer.inner.has(base)) outer.inner.set(base, scopeWith(new Map([...own, ...outer.anchors])));
-    return outer.inner.get(base) as Scope;
+    return memoized(outer.inner, base, () => scopeWith(new Map([...own, ...outer.anchors])));
   }
 
   function copy(value: unknown, kind: Kind, outer: Scope): unknown {
@@ -153,7 +173,8 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     if (!isObject(value)) return value;
     const scope = scopeOf(value, outer);
     // Follow only one reference at a time, because each schema in the chain may have its own keywords.
-    if (isBare(value) && endOf(value) !== undefined) return copy(targetOf(value), kind, scope);
+    if (isBare(value) && targets.endOf(value) !== undefined)
+      return copy(targets.targetOf(value), kind, scope);
     const known = scope.copies[kind].get(value);
     if (known !== undefined) return known;
     const result = {};
@@ -173,7 +194,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
   /** Merges a reference's sibling fields with its target, as for a Path Item. The target's fields take precedence. */
   function objectFields(value: Fields): [string, unknown][] {
     if (!isReference(value)) return Object.entries(value);
-    return Object.entries({ ...value, ...fieldsOf(endOf(value)) }).filter(([key]) => key !== "$ref");
+    return Object.entries({ ...value, ...fieldsOf(targets.endOf(value)) }).filter(([key]) => key !== "$ref");
   }
 
   /** Returns the schema's fields, with any reference converted to an entry of `allOf`. */
@@ -184,7 +205,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     for (const keyword of isOld && isReference(schema) ? fields.keys() : [])
       if (keyword !== "$ref" && isAssertion(keyword) && fields.delete(keyword)) ignored.add(keyword);
     for (const keyword of ["$ref", "$dynamicRef"]) {
-      const target = typeof schema[keyword] === "string" ? targetOf(schema, keyword) : undefined;
+      const target = typeof schema[keyword] === "string" ? targets.targetOf(schema, keyword) : undefined;
       if (target === undefined) continue;
       const [, anchor = ""] = textOf(schema[keyword]).split("#");
       const isDynamic = keyword === "$dynamicRef" && fieldsOf(target)["$dynamicAnchor"] === anchor;
@@ -204,7 +225,7 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
       const holder = { $ref: reference };
       places.set(holder, from);
       try {
-        return targetOf(holder);
+        return targets.targetOf(holder);
       } catch {
         // Ignore a broken mapping, because mappings often go stale when a schema is renamed.
         return undefined;
@@ -227,7 +248,6 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
     return subtypes;
   }
 
-  addFile(files.root, root);
   const document = fieldsOf(copy(root, "object", scopeWith(new Map())));
   for (const fill of pending) fill();
   return { document, unfollowed: [...unfollowed].sort(), ignored: [...ignored].sort() };

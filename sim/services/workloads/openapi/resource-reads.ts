@@ -47,7 +47,7 @@ export function read(reader: Reader, { route, created, input }: Created): Promis
 }
 
 const resultOf = (response: Exchange, isShownBy: Expectation["isShownBy"] = () => true): ReadResult =>
-  resultOfRead({ ...response, isAccepted: isSuccess(response) }, () => isShownBy(response));
+  resultOfRead(response, isSuccess(response), () => isShownBy(response));
 
 export const isMissing = (response: Exchange): boolean => ["missing", "empty"].includes(resultOf(response));
 
@@ -68,17 +68,10 @@ export const expectedResource = (
 /** Rules out a resource that was never readable, such as a draft. Unless it was read earlier, creates and reads a copy. */
 async function wouldBeReadable(reader: Reader, creation: Created): Promise<boolean> {
   const isRead = (each: Exchange): boolean => each.route.method === "GET" && resultOf(each) === "shown";
-  const { exchanges } = reader.session;
-  if (
-    exchanges.some(
-      (each) =>
-        isRead(each) &&
-        each.path === creation.created.path &&
-        each.startMs >= creation.endMs &&
-        each.operation !== reader.id,
-    )
-  )
-    return true;
+  const earlier = reader.session.exchanges.filter(({ operation }) => operation !== reader.id);
+  const isOfResource = ({ path, startMs }: Exchange): boolean =>
+    path === creation.created.path && startMs >= creation.endMs;
+  if (earlier.filter(isOfResource).some(isRead)) return true;
   const copy = await send(reader, creation.route, creation.input);
   return copy.created !== undefined && isRead(await read(reader, { ...copy, created: copy.created }));
 }

@@ -155,12 +155,11 @@ export function withCreations(given: readonly Route[]): Route[] {
 
 /** Sorts routes so that each can succeed: parents are created first, and deleted last. */
 export function inCallOrder(routes: readonly Route[]): Route[] {
-  const rank = ({ creates, method, slots }: Route): number =>
-    method === "DELETE"
-      ? 1000 - slots.length
-      : creates
-        ? slots.length
-        : (method === "GET" ? 100 : 200) + slots.length;
+  function rank({ creates, method, slots }: Route): number {
+    if (method === "DELETE") return 1000 - slots.length;
+    if (creates) return slots.length;
+    return (method === "GET" ? 100 : 200) + slots.length;
+  }
   return routes.toSorted((a, b) => rank(a) - rank(b));
 }
 

@@ -10,6 +10,7 @@ import {
   skippedKeywords,
   SUBSCHEMAS,
 } from "./schema-keywords.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 const jsonSchemas = (response: unknown): unknown[] =>
   Object.entries(fieldsOf(fieldsOf(response)["content"]))
@@ -32,7 +33,7 @@ export function responseSchema({ responses }: Route, status: number): unknown {
   return schemas.length > 1 ? { anyOf: schemas.map((each) => each ?? true) } : schemas[0];
 }
 
-interface Context {
+interface SchemaContext {
   /** The enclosing schemas for the same value, used to detect cycles such as between a discriminator's parent and child. */
   readonly outer: readonly unknown[];
   /** Other schemas that apply to the same value, from other parts of the enclosing schema. */
@@ -42,7 +43,7 @@ interface Context {
 }
 
 /** Translates a schema only when the validator first reaches it, because recursive schemas would expand forever. */
-function lazily(schema: unknown, context: Context): Schema | boolean {
+function lazily(schema: unknown, context: SchemaContext): Schema | boolean {
   if (!isObject(schema) || context.outer.includes(schema)) return schema !== false;
   let parts: Schema[] | undefined;
   return {
@@ -52,7 +53,7 @@ function lazily(schema: unknown, context: Context): Schema | boolean {
   };
 }
 
-function translate(schema: Fields, context: Context): Schema {
+function translate(schema: Fields, context: SchemaContext): Schema {
   const skipped = skippedKeywords(schema);
   const own = Object.fromEntries(
     Object.entries(schema).filter(([keyword]) => isAssertion(keyword) && !skipped.includes(keyword)),
@@ -95,30 +96,24 @@ function translate(schema: Fields, context: Context): Schema {
       case "pattern":
         return patternOf(textOf(value));
       case "exclusiveMinimum":
-        return typeof value === "number" ? value : value === true ? own["minimum"] : undefined;
       case "exclusiveMaximum":
-        return typeof value === "number" ? value : value === true ? own["maximum"] : undefined;
-      default:
-        return SUBSCHEMAS.has(keyword)
-          ? each((item) =>
-              below(
-                item,
-                around.map((part) => part[keyword]),
-              ),
-            )
-          : value;
+        if (value === true) return own[keyword === "exclusiveMinimum" ? "minimum" : "maximum"];
+        return typeof value === "number" ? value : undefined;
+      default: {
+        if (!SUBSCHEMAS.has(keyword)) return value;
+        const peers = around.map((part) => part[keyword]);
+        return each((item) => below(item, peers));
+      }
     }
   }
 
   const { oneOf, allOf, ...result } = mapFields(own, valueOf);
   const alternatives = { anyOf: listOf(skipped.includes("$schema") ? [] : schema["oneOf"]).map(here) };
   // Enforce `oneOf` only if an alternative matches with all its required fields, since `writeOnly` ones may be absent.
-  const choice =
-    oneOf === undefined
-      ? alternatives
-      : context.isCondition
-        ? { oneOf }
-        : { if: { anyOf: oneOf }, then: { oneOf }, else: alternatives };
+  const exactlyOne = context.isCondition
+    ? { oneOf }
+    : { if: { anyOf: oneOf }, then: { oneOf }, else: alternatives };
+  const choice = oneOf === undefined ? alternatives : exactlyOne;
   const whole = { ...result, allOf: [...listOf(allOf), ...(alternatives.anyOf.length > 0 ? [choice] : [])] };
   return (schema["nullable"] === true ? { if: { type: "null" }, else: whole } : whole) as Schema;
 }
@@ -129,9 +124,8 @@ const WRAPPERS = /^(?:properties|patternProperties|items|prefixItems|allOf|if|de
 export function createSchemaCheck(): (schema: unknown, value: unknown) => string | undefined {
   const translated = new WeakMap<object, Schema | boolean>();
   return (schema, value) => {
-    const key = fieldsOf(schema);
-    const root = translated.get(key) ?? lazily(schema, { outer: [], peers: [], isCondition: false });
-    translated.set(key, root);
+    const context = { outer: [], peers: [], isCondition: false };
+    const root = memoized(translated, fieldsOf(schema), () => lazily(schema, context));
     const { errors } = validate(value, root, "2020-12", {});
     const error = errors.find(({ keyword }) => !WRAPPERS.test(keyword)) ?? errors[0];
     return error && `body${decodeURI(error.instanceLocation.slice(1))}: ${error.error}`;

@@ -73,15 +73,11 @@ const unreadable = (schema: Fields): string[] =>
     : Object.keys(schema).filter((keyword) => ruleOf(keyword)?.(schema[keyword]) === false);
 
 function subschemasOf(schema: Fields): Fields[] {
-  return Object.entries(schema)
-    .flatMap(([keyword, value]) =>
-      SUBSCHEMAS.has(keyword)
-        ? [value].flat()
-        : SUBSCHEMA_MAPS.has(keyword)
-          ? Object.values(fieldsOf(value))
-          : [],
-    )
-    .filter(isObject);
+  const inside = ([keyword, value]: [string, unknown]): unknown[] => {
+    if (SUBSCHEMAS.has(keyword)) return [value].flat();
+    return SUBSCHEMA_MAPS.has(keyword) ? Object.values(fieldsOf(value)) : [];
+  };
+  return Object.entries(schema).flatMap(inside).filter(isObject);
 }
 
 const exact = new WeakSet<Fields>();
@@ -134,8 +130,8 @@ export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
   for (const schema of reached) {
     for (const keyword of hasOwnDialect(schema) ? ["$schema"] : skippedKeywords(schema)) {
       const showsValue = /^(?:type|required|pattern|\$.*)$/.test(keyword);
-      const addition =
-        keyword === "oneOf" ? " (counts as anyOf)" : showsValue ? `: ${JSON.stringify(schema[keyword])}` : "";
+      const value = showsValue ? `: ${JSON.stringify(schema[keyword])}` : "";
+      const addition = keyword === "oneOf" ? " (counts as anyOf)" : value;
       // Unresolved references are reported in a separate note.
       if (keyword !== "$ref") found.add(keyword + addition);
     }

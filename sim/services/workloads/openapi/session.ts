@@ -7,7 +7,7 @@ import { type Received, sendRequest } from "../send-request.ts";
 import { encodeRequest, pathOf } from "./encode-request.ts";
 import { errorText, type Exchange, isSuccess } from "./exchange.ts";
 import { jsonOf, withLowerCaseNames } from "./json.ts";
-import { createKnownIds, type KnownIds } from "./known-ids.ts";
+import { KnownIds } from "./known-ids.ts";
 import { loginFetch } from "./login-fetch.ts";
 import { type Input, JSON_TYPE, type Route } from "./routes.ts";
 import { responseSchema } from "./schema-check.ts";
@@ -55,7 +55,7 @@ interface Memory {
 
 export function createSession(api: Api, client: Client, memory: Memory = {}): Session {
   const { login } = (client.declared as { readonly $openapi: OpenapiSettings }).$openapi;
-  const ids = (memory.ids ??= createKnownIds(new Set(api.values.keys())));
+  const ids = (memory.ids ??= new KnownIds(api.values.keys()));
   const exchanges = (memory.exchanges ??= []);
   // Continue from the last recorded time, because the monotonic clock restarts when the machine does.
   const earlierMs = (memory.lastMs ?? 0) + 1 - client.nowMs();

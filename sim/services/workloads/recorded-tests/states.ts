@@ -16,7 +16,7 @@ export interface States {
   readonly versions: Version[];
 }
 
-/** Rows by table name, or null if the table is unchanged since the same reader last saw it. */
+/** Rows by table name. Null means that the table has not changed since it was last read. */
 export type ChangedTables = ReadonlyMap<string, readonly string[] | null>;
 
 const INDEX_BYTES = 8;

@@ -117,3 +117,6 @@ export function labelOf(request: HttpRequest): string {
   const name = graphqlOf(request)?.name ?? actionOf(request);
   return `${request.method} ${path}${name === undefined ? "" : ` ${name}`}`;
 }
+
+/** The distinct labels of the requests. */
+export const labelsOf = (requests: readonly HttpRequest[]): string[] => [...new Set(requests.map(labelOf))];

@@ -2,15 +2,14 @@
 import { z } from "zod";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
-import { givenSecrets } from "../../../engine/text/secrets.ts";
 import { didYouMean } from "../../../engine/text/suggest.ts";
 import { RECORDED_CHECKS } from "../declarations.ts";
 import {
+  type Client,
   FINAL_CHECK,
   type GeneratedWorkload,
   noteOf,
   notesOf,
-  onceWithoutFaults,
   type Outcome,
   settingsOf,
   wildcardOf,
@@ -20,7 +19,7 @@ import {
 } from "../generated-workload.ts";
 import { fieldsOf } from "../openapi/json.ts";
 import { invariantOf } from "../problem-invariants.ts";
-import { isRead, labelOf } from "./http-request.ts";
+import { isRead, labelOf, labelsOf } from "./http-request.ts";
 import {
   described,
   failedSignIn,
@@ -31,16 +30,8 @@ import {
   routeOutcomes,
 } from "./outcomes.ts";
 import { readScript, readSource, type Source } from "./read-script.ts";
-import { type Baseline, callerOf, measureBaseline, replayOnce } from "./replay/baseline.ts";
+import type { Baseline } from "./replay/baseline.ts";
 import { finalCheck } from "./replay/check-target.ts";
-import {
-  type Behaviours,
-  idleRejections,
-  observeFaithfully,
-  withNeededValues,
-} from "./replay/faithful-values.ts";
-import type { Origins } from "./replay/find-links.ts";
-import { type ConfirmedLinks, confirmLinks } from "./replay/confirm-links.ts";
 import { learnedLinksOf } from "./replay/learned-links.ts";
 import { type Log, Player } from "./replay/player.ts";
 import { isDeletion, linksTo } from "./replay/sources.ts";
@@ -54,8 +45,7 @@ import { isMeantToFail, placeholderOf, placeholdersIn, type RecordedStep, VISITO
 import { formOf, type Script } from "./script/to-script.ts";
 import { valuesFileOf } from "./script/values-file.ts";
 import { dirname, resolve } from "../../nodejs/host/paths.ts";
-import { isMessage } from "../sockets/methods.ts";
-import { onOpenConnections, subscriptionsIn, withSubscriptions } from "./replay/subscriptions.ts";
+import { replayWithoutFaults } from "./replay/fault-free-replays.ts";
 
 const settingsSchema = z.strictObject({
   source: z.union(
@@ -93,124 +83,28 @@ export async function loadRecorded(
   context: WorkloadContext,
   read?: Script | Source,
 ): Promise<GeneratedWorkload> {
-  const { source, host, basePath, exclude, skip, login, variables } = settingsOf(settingsSchema, given);
-  const { machines, port, variants } = context;
-  const isFile = typeof source === "string";
-  const recording = isFile ? resolve(dirname(context.file), source) : undefined;
-  const sources = (): Sources => readSources({ folders: context.folders, recording, countsTests: !isFile });
-  const script =
-    read !== undefined && "steps" in read
-      ? read
-      : await readScript(
-          isFile
-            ? (read ?? (recording as string))
-            : await (await import("./formats/of-tests.ts")).requestsOfTests(source.$tests, context),
-          {
-            name: isFile ? source : "the requests of the tests",
-            env: context.envOf(variants[0]),
-            host,
-            sources,
-            startMs: context.startMs,
-          },
-        );
-  const mailing = new Set(
-    script.steps
-      .flatMap(placeholdersIn)
-      .map(placeholderOf)
-      .flatMap((each) => (each?.kind === "link" && each.path[0] === "mail" ? each.step : [])),
-  );
-  const all = script.steps.map((step) => ({
-    ...step,
-    ...(mailing.has(step.name) && { sendsMail: true }),
-    path: basePath.replace(/\/$/, "") + step.path,
-    recorded: context.isNewCheckout === true ? undefined : script.recorded.get(step.name),
-  }));
+  const settings = settingsOf(settingsSchema, given);
+  const { source, basePath, exclude, skip, login, variables } = settings;
+  const { machines, variants } = context;
+  const recording = typeof source === "string" ? resolve(dirname(context.file), source) : undefined;
+  const isInsideRun = read !== undefined && "steps" in read;
+  const script = isInsideRun ? read : await scriptOf(settings, context, recording, read);
+  const all = stepsOf(script, basePath, context);
   const excluded = new Set(exclude.flatMap((pattern) => matching(all, pattern)));
   const chosen = all.filter((step) => !excluded.has(step) && !(step.isSignIn && login !== undefined));
   if (operationsOf(chosen).size === 0)
     throw new WorkloadError("there is no operation to call: check exclude");
 
-  const named = [
+  const variableNames = [
     ...new Set(chosen.flatMap(placeholdersIn).flatMap((text) => /^env\.(\w+)/.exec(text)?.[1] ?? [])),
   ];
-  async function replayFor<T>(
-    purpose: string,
-    steps: readonly RecordedStep[],
-    variant: string,
-    work: (...args: Parameters<typeof replayOnce>) => Promise<T>,
-  ) {
-    const env = context.envOf(variant);
-    const values = new Map<string, string>();
-    for (const name of named.flatMap((each) => [each, `${each}_2`])) {
-      const value = variables[name] || env[name] || process.env[name] || script.variables.get(name);
-      if (!value) continue;
-      values.set(name, value);
-      if (value !== env[name]) givenSecrets.add(value);
-    }
-    const service = { machines, port, variable: (name: string) => values.get(name) };
-    const key = [purpose, steps, [...values]];
-    const found = await onceWithoutFaults(context, variant, { key, shared: steps }, (client) =>
-      work(client, steps, service, originsOf(env, machines[0], port)),
-    );
-    return { found, service };
-  }
-  async function replay(
-    steps: readonly RecordedStep[],
-    variant: string,
-    confirmed?: ConfirmedLinks,
-  ): Promise<Baseline> {
-    const purpose = confirmed === undefined ? "recorded" : "corrected";
-    const { found, service } = await replayFor(purpose, steps, variant, async (...args) => {
-      const { service: learned, ...rest } = await measureBaseline(...args, confirmed);
-      return { ...rest, templates: learned.templates };
-    });
-    const { templates, ...rest } = found;
-    return { ...rest, service: { ...service, templates } };
-  }
-  /** Tests the ids that may have been taken from the wrong response, and measures the baseline again if any was wrong. */
-  async function withConfirmedLinks(
-    baseline: Baseline,
-    steps: readonly RecordedStep[],
-    variant: string,
-  ): Promise<Baseline> {
-    const { doubtfulLinks } = baseline;
-    if (doubtfulLinks === null || read === script) return baseline;
-    const { found } = await replayFor("links", steps, variant, (client, _, service) =>
-      confirmLinks(client, service, doubtfulLinks, callerOf(client, service)),
-    );
-    const corrected = found.corrections.size === 0 ? baseline : await replay(steps, variant, found);
-    return { ...corrected, unconfirmed: found.unconfirmed };
-  }
-  const observe = async (steps: readonly RecordedStep[]): Promise<Behaviours> =>
-    (
-      await replayFor(
-        "behaviours",
-        steps,
-        variants[0],
-        async (...args) => (await replayOnce(...args)).behaviours,
-      )
-    ).found;
-  const subscriptions = chosen.some(({ method }) => isMessage(method))
-    ? subscriptionsIn(await replay(onOpenConnections(chosen), variants[0]))
-    : [];
-  const subscribed = withSubscriptions(chosen, subscriptions);
-  // Skip the replay with recorded values when called from a running simulation, which cannot restart the system.
-  const faithful: Behaviours = read === script ? new Map() : await observeFaithfully(subscribed, observe);
-  const idle = idleRejections(subscribed, faithful);
-  const simplified = subscribed.filter((step) => !idle.includes(step));
-  const tried = await replay(simplified, variants[0]);
-  const { steps, differing } = await withNeededValues(
-    simplified,
-    { faithful, simplified: tried.behaviours },
-    observe,
-  );
+  const { steps, baselines, idle, differing } = await replayWithoutFaults(chosen, context, {
+    variableNames,
+    variableOf: (name, env) =>
+      variables[name] || env[name] || process.env[name] || script.variables.get(name),
+    isInsideRun,
+  });
   const operations = operationsOf(steps);
-  const baselines = new Map<string, Baseline>();
-  for (const variant of variants) {
-    const baseline = steps === simplified && variant === variants[0] ? tried : await replay(steps, variant);
-    baselines.set(variant, await withConfirmedLinks(baseline, steps, variant));
-  }
-
   const first = baselines.get(variants[0]) as Baseline;
   // Drop rejected signed-out operations. A repeated sign-up was never recorded, and creating the first admin works only once.
   for (const [f, same] of operations)
@@ -221,7 +115,10 @@ export async function loadRecorded(
   for (const [f, { step }] of templatesOf(operations, first))
     if (step.isSignIn || step.isSignOut === true) operations.delete(f);
   const templates = withRepeatableSetup(templatesOf(operations, first), first);
-  const unset = named.filter((name) => first.service.variable(name) === undefined);
+  const unset = variableNames.filter((name) => first.service.variable(name) === undefined);
+  const onlyForRaces = [...first.service.templates.values()]
+    .map(({ step }) => step)
+    .filter((step) => !step.isSignIn && (step.isSignOut === true || isMeantToFail(step)));
   const weightOf = (template: Template): number =>
     !template.isRead && !isDeletion(template) && linksTo(template, first.service).length > 0
       ? CREATION_WEIGHT
@@ -271,29 +168,24 @@ export async function loadRecorded(
       return RECORDED_CHECKS.filter((name) => judged[name].size === 0);
     },
     notes: [
-      ...notesOf(
-        new Map(
-          [...baselines].map(([variant, baseline]) => [variant, { notes: notesOn(operations, baseline) }]),
-        ),
+      ...notesOf(baselines, (baseline) => notesOn(operations, baseline)),
+      ...noteOf(
+        "treated as subscriptions, since they store nothing",
+        labelsOf(steps.filter(({ isSubscription }) => isSubscription)),
       ),
-      ...noteOf("treated as subscriptions, since they store nothing", [
-        ...new Set(steps.filter(({ isSubscription }) => isSubscription).map(labelOf)),
-      ]),
       ...noteOf(
         "left out, since they were rejected in the recording and no rejection was seen to store anything",
-        [...new Set(idle.map(labelOf))],
+        labelsOf(idle),
       ),
-      ...noteOf("sent with made-up values, although the recorded ones lead to another response or effect", [
-        ...new Set(differing.map(labelOf)),
-      ]),
+      ...noteOf(
+        "sent with made-up values, although the recorded ones lead to another response or effect",
+        labelsOf(differing),
+      ),
       ...noteOf("set these variables, which the requests need", unset),
-      ...noteOf("sent only in the search for races, since they are refused or end the session", [
-        ...new Set(
-          [...first.service.templates.values()].flatMap(({ step, label }) =>
-            !step.isSignIn && (step.isSignOut === true || isMeantToFail(step)) ? label : [],
-          ),
-        ),
-      ]),
+      ...noteOf(
+        "sent only in the search for races, since they are refused or end the session",
+        labelsOf(onlyForRaces),
+      ),
       ...script.notes,
     ],
     trials: {
@@ -305,36 +197,76 @@ export async function loadRecorded(
     planning: {
       complete: (plan) => withFinalCheck(plan, machines[0]),
     },
-    start(client, variant, _plan, memory: { state?: UserState; log?: Log }) {
+    start(client, variant, _plan, memory) {
       const baseline = baselines.get(variant) as Baseline;
       const own = new Map([
         ...templates,
         ...withRepeatableSetup(templatesOf(operations, baseline), baseline),
       ]);
-      const user = new User(baseline.service, client, 1, (memory.state ??= newUserState()));
-      const player = new Player(user, (memory.log ??= { played: [], time: 0 }));
-      return async (call) => {
-        const template = own.get(call.f);
-        if (template === undefined) return finalCheck(player, baseline, call);
-        const caller = { id: call.id, machine: call.machine, signal: () => call.signal };
-        const refused = user.state.isSignedIn ? undefined : await user.signIn(caller);
-        if (refused !== undefined) throw new Error(`login failed: ${described(refused)}`);
-        const sent = await player.perform(template, caller, Number(fieldsOf(call.input)["seed"] ?? 0));
-        if (isFailure(sent)) throw new Error(sent.refusal);
-        if (sent.template !== template)
-          return { skipped: `it needs ${described(sent)}`, ...unexpectedIn(sent) };
-        return {
-          ...unexpectedIn(sent),
-          status: sent.reply.status,
-          body: sent.parts.body,
-          request: { path: sent.request.path, values: sent.input },
-        };
-      };
+      return startClient(client, baseline, own, memory);
     },
   };
 }
 
-/** Returns the steps that match an `exclude` pattern. @throws WorkloadError if there are none */
+async function scriptOf(
+  { source, host }: z.infer<typeof settingsSchema>,
+  context: WorkloadContext,
+  recording: string | undefined,
+  read: Source | undefined,
+): Promise<Script> {
+  const { folders, startMs } = context;
+  const sources = (): Sources => readSources({ folders, recording, countsTests: recording === undefined });
+  const options = { env: context.envOf(context.variants[0]), host, sources, startMs };
+  if (typeof source === "string")
+    return readScript(read ?? (recording as string), { ...options, name: source });
+  const { requestsOfTests } = await import("./formats/of-tests.ts");
+  const requests = await requestsOfTests(source.$tests, context);
+  return readScript(requests, { ...options, name: "the requests of the tests" });
+}
+
+function stepsOf(script: Script, basePath: string, { isNewCheckout }: WorkloadContext): RecordedStep[] {
+  const mailing = new Set(
+    script.steps
+      .flatMap(placeholdersIn)
+      .map(placeholderOf)
+      .flatMap((each) => (each?.kind === "link" && each.path[0] === "mail" ? each.step : [])),
+  );
+  return script.steps.map((step) => ({
+    ...step,
+    ...(mailing.has(step.name) && { sendsMail: true }),
+    path: basePath.replace(/\/$/, "") + step.path,
+    recorded: isNewCheckout === true ? undefined : script.recorded.get(step.name),
+  }));
+}
+
+/** Starts the client of a run with random faults. `templates` holds the request to send for each operation. */
+function startClient(
+  client: Client,
+  baseline: Baseline,
+  templates: ReadonlyMap<string, Template>,
+  memory: { state?: UserState; log?: Log },
+): ReturnType<GeneratedWorkload["start"]> {
+  const user = new User(baseline.service, client, 1, (memory.state ??= newUserState()));
+  const player = new Player(user, (memory.log ??= { played: [], time: 0 }));
+  return async (call) => {
+    const template = templates.get(call.f);
+    if (template === undefined) return finalCheck(player, baseline, call);
+    const caller = { id: call.id, machine: call.machine, signal: () => call.signal };
+    const refused = user.state.isSignedIn ? undefined : await user.signIn(caller);
+    if (refused !== undefined) throw new Error(`login failed: ${described(refused)}`);
+    const sent = await player.perform(template, caller, Number(fieldsOf(call.input)["seed"] ?? 0));
+    if (isFailure(sent)) throw new Error(sent.refusal);
+    if (sent.template !== template) return { skipped: `it needs ${described(sent)}`, ...unexpectedIn(sent) };
+    return {
+      ...unexpectedIn(sent),
+      status: sent.reply.status,
+      body: sent.parts.body,
+      request: { path: sent.request.path, values: sent.input },
+    };
+  };
+}
+
+/** Returns the requests that match an `exclude` pattern. @throws WorkloadError if there are none */
 export function matching(steps: readonly RecordedStep[], pattern: string): RecordedStep[] {
   const namesOf = (step: RecordedStep): string[] => [labelOf(step), step.name];
   const test = wildcardOf(pattern.replaceAll(/\/:\w+|\/\{\w+\}/g, "/{id}"));
@@ -372,21 +304,4 @@ function withRepeatableSetup(
     ([, { label, setupWrite }]) => setupWrite === "repeatable" && !labels.has(label),
   );
   return new Map([...chosen, ...added]);
-}
-
-export function originsOf(env: Readonly<Record<string, string>>, machine: string, port: number): Origins {
-  const named = Object.entries(env).flatMap(([name, value]) =>
-    /ORIGIN|(?:^|APP|BASE|PUBLIC|SITE|AUTH|FRONTEND|CLIENT|WEB|ROOT|SERVER|EXTERNAL)_?UR[LI]/i.test(name)
-      ? value.split(",")
-      : [],
-  );
-  const originsIn = (urls: readonly string[]): string[] => [
-    ...new Set(urls.flatMap((url) => (/^https?:/.test(url) && URL.canParse(url) ? new URL(url).origin : []))),
-  ];
-  // Prefer the service's own URLs, because a variable such as `BILLING_BASE_URL` may point to another service.
-  const isOwn = (url: string): boolean =>
-    originsIn([url]).some((each) => each.endsWith(`:${port}`) || each.includes("//localhost"));
-  const configured = originsIn([...named.filter(isOwn), `http://localhost:${port}`]);
-  const others = originsIn([...named, `https://${machine}:${port}`, `http://127.0.0.1:${port}`]);
-  return { configured, others: others.filter((each) => !configured.includes(each)) };
 }

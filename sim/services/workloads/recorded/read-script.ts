@@ -69,12 +69,9 @@ export async function readScript(
             notRecorded: notRecordedIn(file.text),
             notes: [],
           };
+    const problem = "it has no request to test besides signing in: record what a user does next";
     if (script.steps.every(({ isSignIn, onlyIfStored }) => isSignIn || onlyIfStored === true))
-      throw new WorkloadError(
-        ["it has no request to test besides signing in: record what a user does next", ...script.notes].join(
-          "; ",
-        ),
-      );
+      throw new WorkloadError([problem, ...script.notes].join("; "));
     return { ...script, recordedMs, notes: [...leftOut, ...script.notes] };
   } catch (error) {
     throw error instanceof WorkloadError
@@ -111,16 +108,10 @@ export async function requestsFileOf(
   options: ScriptOptions,
   { callable = [], writing = [] }: Known = {},
 ): Promise<RequestsFile> {
-  const {
-    steps: own,
-    variables,
-    recorded,
-    notes,
-    privateValues,
-    recordedMs,
-  } = await readScript(source, options);
-  privateValues?.requireAbsent(own);
-  const steps = [...own, ...stepsFor(callable, own)];
+  const script = await readScript(source, options);
+  const { variables, recorded, notes, recordedMs } = script;
+  script.privateValues?.requireAbsent(script.steps);
+  const steps = [...script.steps, ...stepsFor(callable, script.steps)];
   return {
     text: withNotRecorded(scriptText(steps, recordedMs), uncalledAmong(writing, steps)),
     values: valuesText(recorded),

@@ -69,12 +69,8 @@ export function replyOf(request: HttpRequest, { status, headers, text }: RawResp
   const target = header["location"] ?? header["hx-redirect"] ?? header["x-remix-redirect"];
   const location = target !== undefined && URL.canParse(target, BASE) ? new URL(target, BASE) : undefined;
   const isPage = /html/.test(header["content-type"] ?? "") && /^\s*</.test(text ?? "");
-  const { error, texts, ...ofBody }: Page =
-    text === undefined
-      ? {}
-      : isPage
-        ? partsOfPage(text)
-        : { body: parsedJson(text) ?? text.slice(0, TEXT_LENGTH_MAX) };
+  const partsOf = isPage ? partsOfPage : partsOfData;
+  const { error, texts, ...ofBody }: Page = text === undefined ? {} : partsOf(text);
   let embedded: Fields | undefined;
   const parts: Parts = {
     ...ofBody,
@@ -157,6 +153,8 @@ function idsIn([attribute, value]: [string, string]): [word: string, id: string]
 
 type Page = Parts & Pick<Reply, "error"> & { readonly texts?: Omit<Texts, "cookies"> };
 
+const partsOfData = (text: string): Page => ({ body: parsedJson(text) ?? text.slice(0, TEXT_LENGTH_MAX) });
+
 function partsOfPage(page: string): Page {
   const texts = { code: [] as string[], fields: [] as [string, string][] };
   const html = new Map<string, string>();
@@ -169,15 +167,9 @@ function partsOfPage(page: string): Page {
     onopentag(tag, attributes) {
       const { class: classes = "", style = "" } = attributes;
       const isHidden = "hidden" in attributes || HIDDEN.test(`${classes} ${style}`) || tag === "template";
-      open.push(
-        tag === "script" || tag === "style"
-          ? tag
-          : isHidden
-            ? "hidden"
-            : ERROR.test(classes)
-              ? "error"
-              : undefined,
-      );
+      if (tag === "script" || tag === "style") open.push(tag);
+      else if (isHidden) open.push("hidden");
+      else open.push(ERROR.test(classes) ? "error" : undefined);
       if (tag === "script") texts.code.push("");
       else if (tag !== "link") texts.fields.push(...Object.entries(attributes));
       const { name = attributes["id"], value = attributes["content"] } = attributes;

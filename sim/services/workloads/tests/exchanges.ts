@@ -1,6 +1,7 @@
 /** Records a test's request and its response, for `recorded(tests(...))`. */
 import { fieldsOf, listOf, textOf } from "../openapi/json.ts";
 import type { RecordedRequest } from "../recorded/formats/recorded-request.ts";
+import { pairsOf } from "../encode-request.ts";
 
 export async function fetchExchange(
   send: typeof fetch,
@@ -35,26 +36,23 @@ export function supertestExchange(test: object, service: URL): (response: object
   return (response) => {
     const { status, headers, text } = fieldsOf(response);
     const sent = fieldsOf(test)["req"] as { readonly path: string; getHeaders(): object };
-    const requestHeaders = Object.fromEntries(pairsOf(sent.getHeaders()));
+    const requestHeaders = Object.fromEntries(textPairsOf(sent.getHeaders()));
     const isForm = typeof data === "object" && /urlencoded/.test(requestHeaders["content-type"] ?? "");
     return {
       method: textOf(method),
       url: service.origin + sent.path,
       headers: requestHeaders,
-      body:
-        parts.length > 0
-          ? parts.join("")
-          : isForm
-            ? pairsOf(data)
-            : typeof data === "string"
-              ? data
-              : JSON.stringify(data),
-      response: { status: Number(status), headers: pairsOf(headers), text: textOf(text) },
+      body: bodyOf(parts, data, isForm),
+      response: { status: Number(status), headers: textPairsOf(headers), text: textOf(text) },
     };
   };
 }
 
-const pairsOf = (fields: unknown): [string, string][] =>
-  Object.entries(fieldsOf(fields)).flatMap(([name, value]) =>
-    [value].flat().map((each): [string, string] => [name, String(each)]),
-  );
+const textPairsOf = (fields: unknown): [string, string][] =>
+  pairsOf(fields).map(([name, value]) => [name, String(value)]);
+
+function bodyOf(parts: readonly string[], data: unknown, isForm: boolean): RecordedRequest["body"] {
+  if (parts.length > 0) return parts.join("");
+  if (isForm) return textPairsOf(data);
+  return typeof data === "string" ? data : JSON.stringify(data);
+}

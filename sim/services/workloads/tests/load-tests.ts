@@ -90,7 +90,7 @@ export async function loadTests(given: unknown, context: WorkloadContext): Promi
       [...(baselines.get(variant) as Baseline).judges.values()].some(({ size }) => size > 0)
         ? []
         : [testsPassAgain.name],
-    notes: notesOf(baselines),
+    notes: notesOf(baselines, (baseline) => baseline.notes),
     planning: {
       complete: (plan) =>
         withFinalOperation(withOneTester(plan), FINAL_TESTS, machines[0], FINAL_DEADLINE_MS),

@@ -72,12 +72,10 @@ export function createCollector(runner: Runner) {
         const areLists = rows.every(Array.isArray);
         for (const [at, row] of rows.entries()) {
           const values = areLists ? (row as unknown[]) : [row];
-          const bound = (body: Body): Body =>
-            !spreads
-              ? body.bind(null, row)
-              : runner === "vitest"
-                ? () => body(...values)
-                : body.bind(null, ...values);
+          function bound(body: Body): Body {
+            if (!spreads) return body.bind(null, row);
+            return runner === "vitest" ? () => body(...values) : body.bind(null, ...values);
+          }
           define(
             titleOf(name, values, at),
             ...rest.map((arg) => (typeof arg === "function" ? bound(arg as Body) : arg)),

@@ -47,7 +47,8 @@ function requestOf(entry: Fields, attachments: Attachments): RecordedRequest {
   const responseHeaders = headersOf(response, content);
   const isText = !/^(?:image|font|audio|video)\/|script|css|wasm/.test(textOf(content["mimeType"]));
   const isEmpty = responseHeaders.some(([name, value]) => name === "content-length" && value === "0");
-  const text = isEmpty ? "" : isText ? textIn(content, attachments) : undefined;
+  let text = isEmpty ? "" : undefined;
+  if (isText) text ??= textIn(content, attachments);
   return {
     atMs: Date.parse(textOf(entry["startedDateTime"])) + Math.max(0, Number(entry["time"]) || 0) || undefined,
     method: textOf(request["method"]).toUpperCase(),

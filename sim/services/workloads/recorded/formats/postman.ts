@@ -234,9 +234,6 @@ function savedBy(item: Item): [variable: string, path: string[]][] {
 function memberOf(node: Node): string | undefined {
   if (node.type !== "MemberExpression") return undefined;
   const { property, computed } = node;
-  return property.type === "Literal"
-    ? String(property.value)
-    : property.type === "Identifier" && !computed
-      ? property.name
-      : undefined;
+  if (property.type === "Literal") return String(property.value);
+  return property.type === "Identifier" && !computed ? property.name : undefined;
 }

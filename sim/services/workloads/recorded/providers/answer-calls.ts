@@ -11,6 +11,7 @@ import { placeholderOf } from "../script/script.ts";
 import { callsAbout, newestFirst, type Played, played, relate, type Relations, scopeOf } from "./history.ts";
 import { ANY, type Entry, isMadeUp, LINK, NOW, PLACEHOLDER, REQUEST } from "./read-providers.ts";
 import { pathOf, segmentsOf, type SentCall, sentCallOf, type Values } from "./sent-values.ts";
+import { CONTENT_TYPES } from "../../encode-request.ts";
 
 /** A group of recorded calls that differ only in their responses, which are returned in sequence. */
 interface Kind {
@@ -65,26 +66,17 @@ function rankOf(
   about: readonly Played[],
 ): number[] | undefined {
   // If the path expects a provider-generated id, the call must use an id that this provider really generated.
-  if (
-    kind.segments.some(
-      (segment, at) =>
-        segment.includes(".made.") && origins.get(`path.${at}`)?.[1].startsWith("made.") !== true,
-    )
-  )
-    return undefined;
+  const isGenerated = (at: number) => origins.get(`path.${at}`)?.[1].startsWith("made.") === true;
+  if (kind.segments.some((segment, at) => segment.includes(".made.") && !isGenerated(at))) return undefined;
   const fields = [...kind.fields];
   const present = fields.filter(([place]) => values.has(place));
   const differing = present.filter(
     ([place, value]) => !isOpen(value) && String(value) !== String(values.get(place)),
   );
-  const isOutermostWord = ([place, value]: (typeof fields)[number]) =>
-    typeof value === "string" && place.split(".").length === 2;
+  const isTopLevel = (place: string): boolean => place.split(".").length === 2;
   // A different top-level string together with a missing top-level field indicates a different operation.
-  if (
-    differing.some(isOutermostWord) &&
-    fields.some((field) => !values.has(field[0]) && field[0].split(".").length === 2)
-  )
-    return undefined;
+  const hasOtherWord = differing.some(([place, value]) => typeof value === "string" && isTopLevel(place));
+  if (hasOtherWord && fields.some(([place]) => !values.has(place) && isTopLevel(place))) return undefined;
   const since = about.findIndex(({ name }) => name === kind.after);
   const isEarly = kind.after !== undefined && since < 0;
   const linked = present.filter(([place, value]) =>
@@ -129,7 +121,8 @@ function filled(data: unknown, lookup: Lookup, name = ""): unknown {
     if (!LINK.test(inner) && !NOW.test(inner) && !isMadeUp(inner)) return whole;
     const value = lookup(inner, `${name} ${count++}`);
     if (value === undefined || as === undefined) return value;
-    return as === "number" ? Number(value) : as === "encoded" ? encodeURIComponent(value) : String(value);
+    if (as === "number") return Number(value);
+    return as === "encoded" ? encodeURIComponent(value) : String(value);
   }
   const [whole, inner = "", as] = data.matchAll(PLACEHOLDER).next().value ?? [];
   if (whole === data) return valueOf(whole, inner, as) ?? null;
@@ -144,22 +137,19 @@ function constantOf(inner: string, seed: string, nowMs: number): Id | undefined 
   if (unit === "ms" || unit === "seconds") return unit === "ms" ? ms : Math.floor(ms / 1000);
   if (isNow !== undefined) return new Date(ms).toISOString().replace(unit === "whole" ? /\.\d+/ : /^$/, "");
   const found = placeholderOf(inner);
-  return found?.kind === "sample"
-    ? found.value
-    : found?.kind === "made-up"
-      ? madeUp(found.form, seed)
-      : undefined;
+  if (found?.kind === "sample") return found.value;
+  return found?.kind === "made-up" ? madeUp(found.form, seed) : undefined;
 }
 
 function answerOf({ status = 200, headers = {}, json, form, text }: Entry, lookup: Lookup): RecordedAnswer {
   const textsOf = (fields: object) =>
     mapFields(filled(fields, lookup), (value) => String((value as Id | null) ?? ""));
-  const [type, body] =
-    json !== undefined
-      ? ["application/json", JSON.stringify(filled(json, lookup))]
-      : form !== undefined
-        ? ["application/x-www-form-urlencoded", new URLSearchParams(textsOf(form)).toString()]
-        : [undefined, textsOf({ text })["text"] as string];
+  function contentOf(): [type: string | undefined, body: string] {
+    if (json !== undefined) return [CONTENT_TYPES.json, JSON.stringify(filled(json, lookup))];
+    if (form !== undefined) return [CONTENT_TYPES.form, new URLSearchParams(textsOf(form)).toString()];
+    return [undefined, textsOf({ text })["text"] as string];
+  }
+  const [type, body] = contentOf();
   const own = withLowerCaseNames(textsOf(headers));
   return { status, headers: { ...(type && { "content-type": type }), ...own }, body };
 }
@@ -238,11 +228,7 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
   };
 }
 
-const routeOf = ({ method, segments, operation }: Kind): string =>
-  [
-    method,
-    pathOf(segments.map((segment) => (isOpen(segment) ? ANY : segment))).replaceAll(ANY, ":id"),
-    operation ?? [],
-  ]
-    .flat()
-    .join(" ");
+function routeOf({ method, segments, operation }: Kind): string {
+  const path = pathOf(segments.map((segment) => (isOpen(segment) ? ANY : segment))).replaceAll(ANY, ":id");
+  return operation === undefined ? `${method} ${path}` : `${method} ${path} ${operation}`;
+}

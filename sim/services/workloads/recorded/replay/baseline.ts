@@ -142,11 +142,7 @@ export async function measureBaseline(
   }
 
   const reader = { client, machine: caller.machine, timeoutMs: TIMEOUT_MS, isSequential: true };
-  await waitForExpiry(reader, {
-    machine: caller.machine,
-    port: service.port,
-    hasResources: witnesses.length > 0,
-  });
+  await waitForExpiry(reader, service.port, witnesses.length > 0);
   const second = user.canLogIn ? await user.signIn(caller) : undefined;
   const { created, deleted } = await measureDurability(
     reader,

@@ -116,5 +116,5 @@ const quoted = ({ template: { label }, request, operation, reply: { status }, re
   request: label.replace(/ \S+/, () => ` ${request.path}`),
   operation,
   status,
-  answer: refusal ?? `HTTP ${status}`,
+  response: refusal ?? `HTTP ${status}`,
 });

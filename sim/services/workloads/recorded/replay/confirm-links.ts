@@ -49,15 +49,13 @@ function marksOf(played: Played, player: WatchingPlayer): string[] {
 
 /** Finds the ids in the first replay whose source is ambiguous. Returns null if there are none, or if nothing is stored. */
 export function doubtfulLinksOf(player: WatchingPlayer): DoubtfulLinks | null {
-  const { user, log, changes } = player;
+  const { user, changes } = player;
   const { templates } = user.service;
   const earlier: Sent[] = [...user.state.signedIn.values()];
   const doubts = new Map<string, Doubt>();
   let hasDoubtfulLink = false;
   for (const [name, template] of templates) {
-    const sent = log.played.findLast(
-      (each) => each.template.step.name === name && each.refusal === undefined,
-    );
+    const sent = player.lastAccepted(name);
     if (sent === undefined || template.step.isSignIn || template.isRefused === true) continue;
     const alternatives = new Map<string, Content[]>();
     for (const slot of template.slots) {

@@ -5,6 +5,7 @@ import {
   encodeForm,
   encodeMultipart,
   type FormPart,
+  pairsOf,
   plain,
   withQuery,
 } from "../../encode-request.ts";
@@ -17,11 +18,7 @@ const PNG =
   "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNkYPhfDwAChwGA60e6kgAAAABJRU5ErkJggg==";
 
 const FILE_TYPES: Fields = { pdf: "application/pdf", csv: "text/csv", json: "application/json" };
-
-const pairsOf = (fields: unknown): [string, unknown][] =>
-  Object.entries(fieldsOf(fields)).flatMap(([name, value]) =>
-    (Array.isArray(value) ? value : [value]).map((each): [string, unknown] => [name, each]),
-  );
+const FILE_CONTENTS: Fields = { pdf: "%PDF-1.4\n%%EOF\n", json: "{}" };
 
 export function encoded(request: HttpRequest): Omit<EncodedRequest, "method"> {
   const { path, query, headers, encoding } = request;
@@ -60,6 +57,6 @@ function partOf([name, value]: [string, unknown]): FormPart {
   const extension = filename.replace(/^.*\./, "");
   if (/^(?:png|jpe?g|gif|webp)$/.test(extension))
     return { name, filename: "file.png", type: "image/png", content: Buffer.from(PNG, "base64") };
-  const content = extension === "json" ? "{}" : extension === "pdf" ? "%PDF-1.4\n%%EOF\n" : "text\n";
+  const content = textOf(FILE_CONTENTS[extension]) || "text\n";
   return { name, filename, type: textOf(FILE_TYPES[extension]) || "text/plain", content };
 }

@@ -30,14 +30,12 @@ export function createNumberLinker(
   caller: Caller,
 ): NumberLinker {
   const player = new Player(replay.user, { played: [], time: OWN_TIME });
-  const acceptedOf = ({ step }: Template): Played | undefined =>
-    replay.log.played.findLast((each) => each.template.step.name === step.name && each.refusal === undefined);
 
   /** Returns the ids that earlier requests created, newest first. */
   function createdBefore({ step }: Template): Offer[] {
     const earlier = [...templates.values()].slice(0, [...templates.keys()].indexOf(step.name));
     return earlier
-      .flatMap((each) => acceptedOf(each) ?? [])
+      .flatMap((each) => replay.lastAccepted(each.step.name) ?? [])
       .flatMap((each) => idOf(each) ?? [])
       .reverse();
   }
@@ -47,7 +45,7 @@ export function createNumberLinker(
     for (const slot of template.step.isSignIn ? [] : template.slots)
       for (const { step, path } of candidatesOf(slot).slice(0, CANDIDATES_MAX)) {
         if (player.log.played.length > REQUESTS_MAX) return best;
-        const as = typeOf(slot, acceptedOf(template));
+        const as = typeOf(slot, replay.lastAccepted(template.step.name));
         const withId = (value: number): Template =>
           withContent(best, slot, { kind: "literal", value, as, isGuess: true });
         if (!(await needs(withId, templates.get(step.name) as Template, player, caller))) continue;
@@ -60,7 +58,7 @@ export function createNumberLinker(
   return {
     async correctAll() {
       for (const [name, template] of templates) {
-        const sent = acceptedOf(template);
+        const sent = replay.lastAccepted(template.step.name);
         if (sent === undefined) continue;
         const created = createdBefore(template);
         templates.set(name, await linked(template, (slot) => equalIds(slot, sent, created, templates)));

@@ -26,7 +26,7 @@ function numbersIn(effects: readonly Effect[]): Record<"stored" | "keys" | "vers
   };
 }
 
-/** Decides by the request's `effects` in the replay, and uses a field's name only when they are inconclusive. */
+/** Lists the body fields that an update may omit, judging by the rows that it changed, or else by the fields' names. */
 export function optionalFields({ step: { body }, slots }: Template, effects: readonly Effect[]): string[] {
   const { stored, keys, versions } = numbersIn(effects);
   const identifying = slots.some(({ place }) => place.part === "path") ? versions : [...keys, ...versions];

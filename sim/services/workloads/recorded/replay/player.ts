@@ -125,6 +125,11 @@ export class Player {
     return sessions === user.state.sessions ? first : this.play(template, known, caller, seed);
   }
 
+  /** Returns the latest accepted request with this name. */
+  lastAccepted(name: string): Played | undefined {
+    return this.log.played.findLast((each) => each.template.step.name === name && each.refusal === undefined);
+  }
+
   /** Returns the resources of a kind that the current account has created and not deleted. */
   private living({ kind }: Template): Played[] {
     const accepted = this.log.played.filter(

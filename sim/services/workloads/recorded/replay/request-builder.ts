@@ -20,7 +20,7 @@ import { inherited, lineageOf, linksTo, type Resource, shiftOf, sourcesOf } from
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** Identifies a set of resources. The recording's originals are resource 0 of owner 1, and all others are copies. */
+/** Selects a set of resources. The first replay created resource 0 of owner 1, and all other sets are copies of it. */
 type Holder = Pick<RequestChoice, "owner" | "resource">;
 
 interface Created extends Resource, Holder {
@@ -31,13 +31,13 @@ interface Created extends Resource, Holder {
 /** What the replay had to change for the service to accept a request. */
 export interface Adjustment {
   readonly variesKeys?: boolean;
-  /** The keys of slots that matched an earlier response only by chance, and so keep their recorded value. */
+  /** The keys of the fields that matched an earlier response only by chance, and so keep their recorded value. */
   readonly unlinked?: readonly string[];
 }
 
 export const isOriginal = ({ owner, resource }: Holder): boolean => owner === 1 && resource === 0;
 
-/** Returns the sign-in steps that trigger an email from which this step takes a URL or a code. */
+/** Returns the sign-in requests that trigger an email from which this request takes a URL or a code. */
 export const handoversOf = (template: Template, { templates }: Service): Template[] =>
   template.step.isSignIn
     ? linksOf(template).flatMap((slot) => {
@@ -77,7 +77,7 @@ export class RequestBuilder {
     return before.flatMap(({ id }) => this.created.get(id) ?? []);
   }
 
-  /** Chooses whose copy of `source` a request uses. A page that only supplies a token always belongs to the sender. */
+  /** Chooses which user's response to `source` a request uses. A page that only supplies a token is always the sender's own. */
   holderOf(source: Template, { user, owner, resource }: RequestChoice): Holder {
     return linksTo(source, this.service).length === 0 ? { owner: user, resource: 0 } : { owner, resource };
   }
@@ -143,7 +143,7 @@ export class RequestBuilder {
     return chosen;
   }
 
-  /** Returns null if the state lacks a resource that the request needs. */
+  /** Builds the request for the race search. Returns null if the state lacks a resource that the request needs. */
   build(template: Template, choice: RequestChoice): TrialRequest | null {
     const { service, logins } = this;
     const { values, style, amount, amountField, offsetField } = choice;

@@ -56,12 +56,14 @@ export function expectedResource(
       const reader = readerOf(creation.template, player.user.service) as Template;
       const response = await playAbout(player, reader, creation, { ...caller, machine });
       const { status, parts } = response.reply;
+      function showsResource(): boolean {
+        const text = JSON.stringify(parts.body ?? "").toLowerCase();
+        return marksOf(creation, response).some((mark) => text.includes(mark.toLowerCase()));
+      }
       const result = resultOfRead(
-        { status, body: parts.body, isAccepted: response.refusal === undefined },
-        () => {
-          const text = JSON.stringify(parts.body ?? "").toLowerCase();
-          return marksOf(creation, response).some((mark) => text.includes(mark.toLowerCase()));
-        },
+        { status, body: parts.body },
+        response.refusal === undefined,
+        showsResource,
       );
       return { response, result };
     },

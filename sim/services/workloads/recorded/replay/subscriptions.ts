@@ -30,8 +30,11 @@ export function subscriptionsIn({ service, effective }: Baseline): string[] {
   );
 }
 
-const connectionOf = (step: RecordedStep): string =>
-  `${step.account} ${isMessage(step.method) ? labelOf({ ...step, method: CONNECTION_OF[step.method] as string }).replace(/#[^#]*$/, "") : labelOf(step)}`;
+function connectionOf(step: RecordedStep): string {
+  if (!isMessage(step.method)) return `${step.account} ${labelOf(step)}`;
+  const label = labelOf({ ...step, method: CONNECTION_OF[step.method] as string });
+  return `${step.account} ${label.replace(/#[^#]*$/, "")}`;
+}
 
 /**
  * Attaches earlier subscriptions to each message. A listener gets those before the last write (later ones may unsubscribe), and
@@ -45,12 +48,9 @@ export function withSubscriptions(steps: readonly RecordedStep[], names: readonl
       (each) => names.includes(each.name) && connectionOf(each) === connectionOf(step),
     );
     const before = (end: number): RecordedStep[] => all.filter((each) => steps.indexOf(each) < end);
-    const wanted =
-      isListener(step.method) && !step.isSignIn
-        ? before(lastWriteAt).length > 0
-          ? before(lastWriteAt)
-          : all
-        : before(at);
+    const listens = isListener(step.method) && !step.isSignIn;
+    const earlier = before(listens ? lastWriteAt : at);
+    const wanted = listens && earlier.length === 0 ? all : earlier;
     const own = wanted.filter((_, index) => index < FIRST_MAX || index >= wanted.length - LAST_MAX);
     if (own.length === 0) return { step, at };
     return { step: subscribed(step, own), at: Math.max(at, steps.indexOf(own.at(-1) as RecordedStep) + 0.5) };
@@ -73,7 +73,7 @@ function subscribed(step: RecordedStep, subscriptions: readonly RecordedStep[]):
     const { auth: _, subscribe: _own, ...message } = fieldsOf(each.body);
     const event = unescape(/#([^#{]*)$/.exec(each.path)?.[1] ?? "message");
     subscribe[`${event}#${at + 1}`] = message;
-    const count = placeholdersIn({ method: "", path: "", query: {}, headers: {}, body: message }).length;
+    const count = placeholdersIn({ body: message }).length;
     if (count > 0) recorded.push(...recordedOf(each).slice(-count));
   }
   return { ...step, encoding: "json", body: { ...fieldsOf(step.body), subscribe }, recorded };

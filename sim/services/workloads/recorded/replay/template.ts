@@ -14,6 +14,7 @@ import {
   type RecordedStep,
 } from "../script/script.ts";
 import { isOnSocket, KEEP_OPEN } from "../../sockets/methods.ts";
+import { without } from "../../../../engine/kernel/collections.ts";
 
 export type Content =
   | Placeholder
@@ -87,12 +88,12 @@ function visit(step: RecordedStep, fill: (content: Content, place: Place) => unk
   const isWrite = !isRead(step);
   return mapValues(step, (value, place) => {
     const { part, isKey } = place;
-    if (typeof value === "number" || !value.includes("{{"))
-      return isWrite &&
-        !(isOnSocket(step.method) && /^(?:auth|subscribe)$/.test(place.path[0] ?? "")) &&
-        mayVary(value, place)
+    if (typeof value === "number" || !value.includes("{{")) {
+      const isHandshake = isOnSocket(step.method) && /^(?:auth|subscribe)$/.test(place.path[0] ?? "");
+      return isWrite && !isHandshake && mayVary(value, place)
         ? fill({ kind: "literal", value }, place)
         : value;
+    }
     const whole =
       part !== "path" && /^\{\{[^{}]+\}\}$/.test(value) ? placeholderOf(value.slice(2, -2)) : undefined;
     if (whole !== undefined) return fill(whole, isKey === true ? { ...place, name: "id" } : place);
@@ -104,11 +105,8 @@ function visit(step: RecordedStep, fill: (content: Content, place: Place) => unk
       const filled = String(
         fill(content, inner === undefined || part === "path" ? place : { part, path: [inner], name: inner }),
       );
-      return part === "path"
-        ? encodeURIComponent(filled)
-        : inner === undefined
-          ? filled
-          : JSON.stringify(filled).slice(1, -1);
+      if (part === "path") return encodeURIComponent(filled);
+      return inner === undefined ? filled : JSON.stringify(filled).slice(1, -1);
     });
   });
 }
@@ -185,12 +183,7 @@ export function filled(
   if (replaced.length > 0) return { ...request, body: replaced.reduce(withFieldSet, request.body as Data) };
   const omitted = [input["$omit"] ?? []].flat();
   if (omitted.length === 0) return request;
-  return {
-    ...request,
-    body: Object.fromEntries(
-      Object.entries(fieldsOf(request.body)).filter(([name]) => !omitted.includes(name)),
-    ),
-  };
+  return { ...request, body: without(fieldsOf(request.body), ...(omitted as string[])) };
 }
 
 function converted(value: unknown, as: Link["as"]): unknown {

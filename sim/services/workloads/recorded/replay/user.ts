@@ -21,6 +21,7 @@ import { encoded } from "./encode-request.ts";
 import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
 import { filled, type Input, isToken, linksOf, type Slot, type Template } from "./template.ts";
 import { noteVersions, type Versions, withNewestVersions } from "./versions.ts";
+import { isSource } from "./sources.ts";
 
 /** Facts about the service that all runs share. */
 export interface Service {
@@ -197,12 +198,9 @@ export class User {
       return true;
     const all = this.signInSteps;
     const later = all.slice(all.findIndex((each) => each.step.name === step.name) + 1);
-    const isLinked = [...this.service.templates.values()].some((each) =>
-      linksOf(each).some(({ content }) => content.step === step.name),
-    );
     return (
       (isRead || template.isSetup === true || later.some((each) => this.isLogin(each))) &&
-      (this.state.signedIn.has(step.name) || !isLinked)
+      (this.state.signedIn.has(step.name) || !isSource(step, this.service))
     );
   }
 
@@ -290,19 +288,15 @@ export class User {
   private refusalOf(template: Template, reply: Reply): string | undefined {
     const { step, isRead } = template;
     const { status, redirect, parts } = reply;
-    const answer = (): string =>
-      shortened(
-        (typeof parts.body === "string" ? parts.body : JSON.stringify(parts.body ?? "")).replaceAll(
-          /\s+/g,
-          " ",
-        ),
-        ANSWER_LENGTH_MAX,
-      );
-    if (status === 0) return `no answer (${answer()})`;
+    function bodyText(): string {
+      const text = typeof parts.body === "string" ? parts.body : JSON.stringify(parts.body ?? "");
+      return shortened(text.replaceAll(/\s+/g, " "), ANSWER_LENGTH_MAX);
+    }
+    if (status === 0) return `no answer (${bodyText()})`;
     if (isRefusal(reply))
       return status === step.status && !redirect
         ? undefined
-        : `HTTP ${status} ${reply.error ?? answer()}`.trim();
+        : `HTTP ${status} ${reply.error ?? bodyText()}`.trim();
     // A redirect to the login page is normal after a sign-up.
     const mayGoToLogin =
       step.account === VISITOR ||
@@ -312,11 +306,11 @@ export class User {
       return `HTTP ${status} to ${redirect}`;
     const isFormAgain =
       !isRead && status === 200 && parts.html !== undefined && (step.status === 302 || step.status === 303);
-    if (isFormAgain) return `HTTP 200 in place of a redirect: ${answer()}`;
+    if (isFormAgain) return `HTTP 200 in place of a redirect: ${bodyText()}`;
     const recorded = differenceOf(step, reply);
     return (
       recorded &&
-      `HTTP ${status} (recorded: ${recorded}) ${redirect === undefined ? answer() : `to ${redirect}`}`
+      `HTTP ${status} (recorded: ${recorded}) ${redirect === undefined ? bodyText() : `to ${redirect}`}`
     );
   }
 
@@ -374,7 +368,8 @@ export class User {
     const name = `tester${this.number}${account === MAIN_ACCOUNT ? "" : account}x${generation}`;
     if (field === "phone")
       return `+1202${this.number}${account.length % 10}${String(generation % 100_000).padStart(5, "0")}`;
-    return field === "password" ? MADE_UP_PASSWORD : field === "email" ? `${name}@example.com` : name;
+    if (field === "password") return MADE_UP_PASSWORD;
+    return field === "email" ? `${name}@example.com` : name;
   }
 
   private ownValue({ content, place }: Slot, step: RecordedStep, caller: Caller): unknown {

@@ -48,14 +48,11 @@ const isRepeated = ({ request }: Use, offer: Offer): boolean =>
 const newness = (offer: Offer, offers: readonly Offer[]): number => offers.indexOf(offer) / offers.length;
 
 /** Prefers the first request that had the value. A value that it sent ranks highest (it is never missing), and a cookie lowest. */
-const byOrigin: Rule["rank"] = ({ place, request }, offer, [first]) =>
-  offer.step !== first?.step
-    ? -2
-    : isSent(offer)
-      ? 100
-      : offer.path[0] === "cookie"
-        ? -1
-        : fitOf(place, request, offer);
+const byOrigin: Rule["rank"] = ({ place, request }, offer, [first]) => {
+  if (offer.step !== first?.step) return -2;
+  if (isSent(offer)) return 100;
+  return offer.path[0] === "cookie" ? -1 : fitOf(place, request, offer);
+};
 
 const version: Rule = {
   appliesTo: ({ place }) => place.part !== "path" && VERSION.test(place.name),

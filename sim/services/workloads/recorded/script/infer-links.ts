@@ -49,12 +49,9 @@ export class Linker {
     const use = { text, place, request, isPrivate, isHandle: this.names.isHandle(text) };
     const offer = chooseOffer(use, this.offers.get(text) ?? []);
     if (offer === undefined) return undefined;
-    const type =
-      String(offer.value).replace(SCHEME, "") !== text.replace(SCHEME, "")
-        ? "|encoded"
-        : typeof offer.value === typeof value
-          ? ""
-          : typeOf(value, place);
+    const isEncoded = String(offer.value).replace(SCHEME, "") !== text.replace(SCHEME, "");
+    const conversion = typeof offer.value === typeof value ? "" : typeOf(value, place);
+    const type = isEncoded ? "|encoded" : conversion;
     return `{{${linkText({ step: offer.step.name, path: offer.path })}${type}}}`;
   }
 

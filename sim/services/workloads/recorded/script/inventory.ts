@@ -85,7 +85,7 @@ export function stepsFor(routes: readonly Route[], recorded: readonly RecordedSt
   const uncalled = new Set(uncalledAmong(routes.map(routeOf), recorded));
   const signIn = new Set(recorded.flatMap(({ name, isSignIn }) => (isSignIn ? name : [])));
   const isOfSession = (value: unknown): boolean =>
-    placeholdersIn({ method: "", path: textOf(value), query: {}, headers: {} })
+    placeholdersIn({ path: textOf(value) })
       .map(placeholderOf)
       .some(
         (each) =>

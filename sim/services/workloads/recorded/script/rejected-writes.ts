@@ -1,6 +1,6 @@
 /** Keeps rejected writes, since they may still store something (a failed login, a declined payment). Only a replay can tell. */
 import { isRead } from "../http-request.ts";
-import type { Attributed } from "./accounts.ts";
+import { type Account, type Attributed } from "./accounts.ts";
 import { valuesOf } from "./inner-values.ts";
 import type { Exchange } from "./select-requests.ts";
 
@@ -8,6 +8,10 @@ import type { Exchange } from "./select-requests.ts";
 function isRejectedWrite({ request, reply }: Exchange): boolean {
   const status = reply?.status ?? 0;
   return !isRead(request) && status >= 400 && status < 500 && status !== 429;
+}
+
+export function asRejected(exchange: Exchange, account?: Account): Attributed {
+  return { ...exchange, account, role: undefined, issued: new Set(), isRejected: true };
 }
 
 /** Merges the rejected writes back among the accepted requests in recorded order, and infers who sent each. */
@@ -28,13 +32,7 @@ export function withRejectedWrites(accepted: readonly Attributed[], all: readonl
       previous ??
       accepted[0];
     const at = previous === undefined ? 0 : merged.indexOf(previous) + 1;
-    previous = {
-      ...exchange,
-      account: sender?.account,
-      role: undefined,
-      issued: new Set(),
-      isRejected: true,
-    };
+    previous = asRejected(exchange, sender?.account);
     merged.splice(at, 0, previous);
   }
   return merged;

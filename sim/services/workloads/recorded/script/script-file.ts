@@ -80,30 +80,17 @@ export const recordedAtIn = (text: string): number | undefined =>
 
 /** @param recordedMs when the recording ended */
 export function scriptText(steps: readonly RecordedStep[], recordedMs = 0): string {
-  const entryOf = ({
-    name,
-    method,
-    path,
-    account,
-    query,
-    headers,
-    encoding,
-    body,
-    status,
-    answer,
-    redirect,
-    onlyIfStored,
-  }: RecordedStep) => ({
-    name,
-    request: `${method} ${path}`,
-    ...(account !== MAIN_ACCOUNT && { as: account }),
-    ...(Object.keys(query).length > 0 && { query }),
-    ...(Object.keys(headers).length > 0 && { headers }),
-    ...(encoding !== undefined && { [encoding]: body }),
-    status,
-    onlyIfStored,
-    answer,
-    redirect,
+  const entryOf = (step: RecordedStep) => ({
+    name: step.name,
+    request: `${step.method} ${step.path}`,
+    ...(step.account !== MAIN_ACCOUNT && { as: step.account }),
+    ...(Object.keys(step.query).length > 0 && { query: step.query }),
+    ...(Object.keys(step.headers).length > 0 && { headers: step.headers }),
+    ...(step.encoding !== undefined && { [step.encoding]: step.body }),
+    status: step.status,
+    onlyIfStored: step.onlyIfStored,
+    answer: step.answer,
+    redirect: step.redirect,
   });
   const signIn = steps.filter(({ isSignIn }) => isSignIn).map(entryOf);
   const signOut = steps.filter(({ isSignOut }) => isSignOut).map(entryOf);
@@ -168,16 +155,15 @@ export function parseScript(text: string): RecordedStep[] {
     };
     const name = entry.name ?? uniqueName(labelOf(request), taken);
     const earlier = steps.map((each) => each.name);
-    const problem = earlier.includes(name)
-      ? "two requests have this name"
-      : second !== undefined
-        ? `expected ${encoding} or ${second}, not both`
-        : encoding !== undefined && /^(?:GET|HEAD)$/.test(method)
-          ? `a ${method} has no body: use query`
-          : placeholdersIn(request)
-              .map((each) => problemOf(each, earlier))
-              .find(Boolean);
-    if (problem !== undefined) throw new WorkloadError(`${name}: ${problem}`);
+    const invalid = (problem: string): WorkloadError => new WorkloadError(`${name}: ${problem}`);
+    if (earlier.includes(name)) throw invalid("two requests have this name");
+    if (second !== undefined) throw invalid(`expected ${encoding} or ${second}, not both`);
+    if (encoding !== undefined && /^(?:GET|HEAD)$/.test(method))
+      throw invalid(`a ${method} has no body: use query`);
+    for (const text of placeholdersIn(request)) {
+      const problem = problemOf(text, earlier);
+      if (problem !== undefined) throw invalid(problem);
+    }
     steps.push({
       ...request,
       name,

@@ -111,15 +111,15 @@ export function placeholderOf(text: string): Placeholder | undefined {
 
 export const sampleText = (value: string): string => `sample.${value.replaceAll(" ", "%20")}`;
 
-const contentOf = ({ path, query, headers, body }: HttpRequest): string =>
+const contentOf = ({ path, query, headers, body }: Partial<HttpRequest>): string =>
   JSON.stringify([path, query, headers, body]);
 
 /** Returns the request's placeholders, without their braces. */
-export const placeholdersIn = (request: HttpRequest): string[] =>
+export const placeholdersIn = (request: Partial<HttpRequest>): string[] =>
   [...contentOf(request).matchAll(PLACEHOLDER)].map(([, text = ""]) => text);
 
 /** Returns the names of the earlier requests that this request takes values from. */
-export const sourcesOf = (request: HttpRequest): string[] =>
+export const sourcesOf = (request: Partial<HttpRequest>): string[] =>
   placeholdersIn(request)
     .map(placeholderOf)
     .flatMap((each) => (each?.kind === "link" ? each.step : []));

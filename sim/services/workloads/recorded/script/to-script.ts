@@ -4,7 +4,7 @@ import { noteOf } from "../../generated-workload.ts";
 import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
 import { LOGIN_PAGE, SETUP } from "../../request-names.ts";
-import { isRead, labelOf } from "../http-request.ts";
+import { isRead, labelOf, labelsOf } from "../http-request.ts";
 import { isRefusal, pendingTokensOf } from "../response-parts.ts";
 import { attribute, type Attributed } from "./accounts.ts";
 import { withCreationsApart } from "./created-accounts.ts";
@@ -15,7 +15,7 @@ import { valuesOf } from "./inner-values.ts";
 import { isCredentialName } from "./offers.ts";
 import { PrivateValues } from "./private-values.ts";
 import type { Sources } from "./project-sources.ts";
-import { withRejectedWrites } from "./rejected-writes.ts";
+import { asRejected, withRejectedWrites } from "./rejected-writes.ts";
 import type { Times } from "./samples.ts";
 import {
   isMeantToFail,
@@ -123,18 +123,13 @@ export function toScript(
     new Set(kept.filter((step) => !essential.includes(step))),
   );
   const [labels, used] = [new Set(steps.map(labelOf)), new Set(steps.flatMap(placeholdersIn))];
-  const missing = (all: readonly string[]): string[] =>
-    [...new Set(all)].filter((label) => !labels.has(label));
+  const missing = (all: readonly RecordedStep[]): string[] =>
+    labelsOf(all).filter((label) => !labels.has(label));
   // Convert failed requests to steps too, so that their labels in the notes contain no personal data.
-  const refused = [...failed].map((each) =>
-    writer.stepOf(
-      { ...each, account: undefined, role: undefined, issued: new Set(), isRejected: true },
-      "refused",
-    ),
-  );
-  const damaged = drafts.filter(
-    ({ step }) => step.encoding === "text" && String(step.recorded).includes("\uFFFD"),
-  );
+  const refused = [...failed].map((each) => writer.stepOf(asRejected(each), "refused"));
+  const damaged = drafts
+    .map(({ step }) => step)
+    .filter(({ encoding, recorded }) => encoding === "text" && String(recorded).includes("\uFFFD"));
   return {
     steps: steps.map((step) => ({ ...step, recorded: undefined })),
     recorded: new Map(steps.map(({ name, recorded = [] }) => [name, recorded])),
@@ -142,21 +137,13 @@ export function toScript(
     variables: new Map([...writer.variables].filter(([name]) => used.has(`env.${name}`))),
     notes: [
       ...selection.notes,
-      ...noteOf("these requests have binary bodies, which cannot be replayed exactly", [
-        ...new Set(damaged.map(({ step }) => labelOf(step))),
-      ]),
-      ...noteOf("left out, since they failed in the recording", missing(refused.map(labelOf))),
-      ...noteOf(
-        "left out, since they would lock the user out",
-        missing(harmful.map(({ step }) => labelOf(step))),
-      ),
-      ...noteOf(
-        `left out, beyond the limit of ${STEPS_MAX} requests`,
-        missing(requests.slice(STEPS_MAX).map(labelOf)),
-      ),
+      ...noteOf("these requests have binary bodies, which cannot be replayed exactly", labelsOf(damaged)),
+      ...noteOf("left out, since they failed in the recording", missing(refused)),
+      ...noteOf("left out, since they would lock the user out", missing(harmful.map(({ step }) => step))),
+      ...noteOf(`left out, beyond the limit of ${STEPS_MAX} requests`, missing(requests.slice(STEPS_MAX))),
       ...noteOf(
         `repeated requests that are left out, beyond the limit of ${STEPS_MAX} requests (${overLimit.length} in all)`,
-        [...new Set(overLimit.map(labelOf))],
+        labelsOf(overLimit),
       ),
     ],
   };
@@ -277,12 +264,7 @@ function markSignIn(drafts: readonly Draft[]): void {
     const headers = Object.entries(step.headers).filter(
       ([name]) => isCredentialName(name) && !CSRF.test(name),
     );
-    for (const name of sourcesOf({
-      method: "GET",
-      path: "",
-      query: {},
-      headers: Object.fromEntries(headers),
-    })) {
+    for (const name of sourcesOf({ headers: Object.fromEntries(headers) })) {
       const source = byName.get(name);
       if (source !== undefined && sourcesOf(source.step).every((each) => byName.get(each)?.step.isSignIn))
         mark(source);
@@ -344,8 +326,7 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
     );
   const isOfAccount =
     /\/(?:me|self|account|user|profile)(?:\/delete)?$|(?:delete|close)\W?(?:me|account)$/i.test(label) ||
-    (label.endsWith("/users/{id}") &&
-      sourcesOf({ ...step, query: {}, headers: {}, body: undefined }).some(isOwn));
+    (label.endsWith("/users/{id}") && sourcesOf({ path: step.path }).some(isOwn));
   const values = valuesOf(step).filter(({ place }) => place.part === "body");
   const hasPassword = values.some(
     ({ place, text }) =>
@@ -477,10 +458,8 @@ function withOthers(
 
 /** Copies the sign-up as an operation for an anonymous visitor, since two visitors may choose the same name at once. */
 function asVisitor(signUp: RecordedStep, signIn: readonly RecordedStep[]): RecordedStep[] {
-  const before = signIn.slice(
-    0,
-    signIn.findIndex(({ name }) => name === signUp.name),
-  );
+  const end = signIn.findIndex(({ name }) => name === signUp.name);
+  const before = signIn.slice(0, end);
   if (!before.every(isRead)) return [];
   const names = new Map([...before, signUp].map(({ name }) => [name, `${name}v`]));
   return [...before, signUp].map((step) => ({

@@ -27,7 +27,7 @@ import { MAIN_ACCOUNT, PLACEHOLDER, RECORDED_ID, sampleText, type RecordedStep }
 import { EMAIL, formLike, GENERIC, PASSWORD, StandIns, textOfLength, UUID } from "./stand-ins.ts";
 import { cookiePairs, headersOf, publicMediaTypes } from "./step-headers.ts";
 
-export interface Surroundings {
+export interface RecordingFacts {
   /** The service's host in the recording. */
   readonly host: string;
   /** The service's environment variables. A recorded secret that equals one of them is replaced by the variable's name. */
@@ -50,7 +50,7 @@ const FIXED_KEY = /key|secret|application|client/i;
 export class StepWriter {
   /** The recorded value of each environment variable that the steps use. */
   readonly variables = new Map<string, string>();
-  private readonly surroundings: Surroundings;
+  private readonly facts: RecordingFacts;
   readonly names: Names;
   private readonly standIns: StandIns;
   private readonly linker: Linker;
@@ -69,10 +69,10 @@ export class StepWriter {
   /** Whether the recording lacks the response to an earlier write, which may have contained an id or a token. */
   private lacksResponse = false;
 
-  constructor(exchanges: readonly Attributed[], surroundings: Surroundings) {
-    this.surroundings = surroundings;
+  constructor(exchanges: readonly Attributed[], facts: RecordingFacts) {
+    this.facts = facts;
     this.accounts = [...new Set(exchanges.map(({ account }) => account))];
-    const { sources, privateValues } = surroundings;
+    const { sources, privateValues } = facts;
     const values = exchanges.map(({ request }) => valuesOf(request));
     const data = exchanges.map(({ request, reply }) => [request.query, request.body, reply?.parts.body]);
     this.names = new Names(sources, privateValues, data);
@@ -80,7 +80,7 @@ export class StepWriter {
     this.standIns = new StandIns(
       sources,
       values.flat().map(({ text }) => text),
-      surroundings.times,
+      facts.times,
     );
     const firstUses = new Map<string, { readonly at: number; readonly use: string }>();
     for (const [at, { request, isRejected }] of exchanges.entries()) {
@@ -116,7 +116,7 @@ export class StepWriter {
       recorded.push(...replacedBy(String(written), value, place));
       return written;
     };
-    const { privateValues } = this.surroundings;
+    const { privateValues } = this.facts;
     // Escape a colon that is part of a value, or the rest would be mistaken for a route verb, as in `/notes/7:archive`.
     const path = request.path.replaceAll(/([^/]+):([A-Za-z]+)(?=\/|$)/g, (all, id: string, verb: string) =>
       (privateValues.isIn(all, true) && !privateValues.isIn(id, true)) || !this.names.isRouteWord(verb)
@@ -133,14 +133,7 @@ export class StepWriter {
       },
     );
     const status = reply !== undefined && reply.status >= 300 ? reply.status : undefined;
-    const step = {
-      ...template,
-      name,
-      account: this.nameOf(account),
-      isSignIn,
-      status,
-      recorded,
-    };
+    const step = { ...template, name, account: this.nameOf(account), isSignIn, status, recorded };
     if (exchange.isRejected === true) {
       // Restore the variables, so that a rejected token or key does not replace the working one.
       for (const [variable, value] of variables) this.variables.set(variable, value);
@@ -186,14 +179,11 @@ export class StepWriter {
     const text = String(value);
     const { part, name } = place;
     if (text === "") return value;
-    const { privateValues } = this.surroundings;
+    const { privateValues } = this.facts;
     if (name === "$file") return `file${/\.\w{1,4}$/.exec(text)?.[0].toLowerCase() ?? ".txt"}`;
     if (part === "headers" && name === "origin") return "{{origin}}";
     if (part === "headers" && (name === "accept" || name === "content-type"))
-      return publicMediaTypes(
-        text,
-        (each) => this.surroundings.sources.has(each) && !privateValues.isIn(each),
-      );
+      return publicMediaTypes(text, (each) => this.facts.sources.has(each) && !privateValues.isIn(each));
     if (this.isRpcEnvelope(text, place, exchange.request)) return value;
     if (part === "headers" && name === "cookie" && exchange.account !== undefined)
       return cookiePairs(text)
@@ -212,12 +202,8 @@ export class StepWriter {
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
     // A value that becomes a constant, such as `{{sample.700}}`, is the same in every request, so it does not count as private.
-    const link = this.linker.linkTo(
-      value,
-      place,
-      request,
-      standIn !== undefined && (part === "path" || !isSample(standIn)),
-    );
+    const mustBeHidden = standIn !== undefined && (part === "path" || !isSample(standIn));
+    const link = this.linker.linkTo(value, place, request, mustBeHidden);
     if (link !== undefined) return link;
     if (this.isChosenByClient(text, place, request)) return `{{${formLike(text)}}}`;
     if (part === "headers") return this.unlinkedHeader(value, place, request, standIn);
@@ -230,11 +216,8 @@ export class StepWriter {
     )
       return textOfLength(/\s/.test(text) ? "text" : "word", byteLengthOf(text, request));
     if (part !== "path") return this.unlinkedField(value, place, request, standIn);
-    return standIn === undefined
-      ? value
-      : EMAIL.test(text) || isSample(standIn)
-        ? standIn
-        : this.find(value, place);
+    if (standIn === undefined) return value;
+    return EMAIL.test(text) || isSample(standIn) ? standIn : this.find(value, place);
   }
 
   /** Whether this is a JSON-RPC envelope field that is safe to keep. Method names follow the same rule as path segments. */
@@ -242,7 +225,7 @@ export class StepWriter {
     const isBatch = Array.isArray(body);
     const call = fieldsOf(isBatch ? body[Number(path[0])] : body);
     if (part !== "body" || path.length !== (isBatch ? 2 : 1) || !("jsonrpc" in call)) return false;
-    if (this.surroundings.privateValues.isIn(text)) return false;
+    if (this.facts.privateValues.isIn(text)) return false;
     if (name === "method") return text.split("/").every((word) => this.names.isRouteWord(word));
     return name === "jsonrpc" ? /^[12]\.0$/.test(text) : name === "id" && isSmall(text);
   }
@@ -272,7 +255,7 @@ export class StepWriter {
     const field = owner?.fields.get(key);
     if (owner === undefined || field === undefined) return undefined;
     const isWord =
-      field === "name" && (GENERIC.test(text) || /^\d+$/.test(text) || this.surroundings.sources.has(text));
+      field === "name" && (GENERIC.test(text) || /^\d+$/.test(text) || this.facts.sources.has(text));
     if (
       isWord &&
       (role === undefined || place.part === "path") &&
@@ -280,8 +263,8 @@ export class StepWriter {
     )
       return undefined;
     if (owner === created && owner.signsUp) return `{{${this.nameOf(owner)}.${field}}}`;
-    if (owner.signsUp)
-      return owner === account ? `{{user.${field}}}` : field === "password" ? "{{password}}" : undefined;
+    if (owner.signsUp && owner === account) return `{{user.${field}}}`;
+    if (owner.signsUp) return field === "password" ? "{{password}}" : undefined;
     if (isWord && GENERIC.test(text)) return text;
     const count = this.accounts.filter((each) => each?.signsUp === false).indexOf(owner) + 1;
     return this.variable(
@@ -293,7 +276,7 @@ export class StepWriter {
 
   /** Returns an `{{env.NAME}}` placeholder. A common word is matched only to service variables whose names match `fitting`. */
   private variable(suffix: string, value: string, fitting = /key|token|secret|id/i): string {
-    const own = Object.entries(this.surroundings.env).filter(
+    const own = Object.entries(this.facts.env).filter(
       ([name, each]) => each === value && (fitting.test(name) || !isCommon(value)),
     );
     const [name = `CACHE_SIM_${suffix.toUpperCase().replaceAll(/\W/g, "_")}`] =
@@ -306,7 +289,7 @@ export class StepWriter {
   /** Returns a replacement for a path segment, or undefined if the segment is a fixed part of the route. */
   private inPath(text: string, place: Place): Id | undefined {
     if (EMAIL.test(text)) return "{{email}}";
-    const { sources } = this.surroundings;
+    const { sources } = this.facts;
     const isSlug =
       !sources.hasName(text) && [...this.slugs].some((slug) => text.toLowerCase().startsWith(slug));
     if (!isSlug && this.names.isRouteWord(text)) return undefined;
@@ -315,13 +298,13 @@ export class StepWriter {
 
   private find(value: Id, place: Place, mayStay = false): string {
     const text = String(value);
-    if (!this.numbers.has(text)) this.numbers.set(text, this.numbers.size + 1);
+    const number = memoized(this.numbers, text, () => this.numbers.size + 1);
     // A small id may refer to seed data, so keep it as the fallback.
-    const { privateValues, sources } = this.surroundings;
+    const { privateValues, sources } = this.facts;
     const shown = mayStay || isSmall(text) || sources.has(text) ? text : RECORDED_ID;
     const fallback = (mayStay || SMALL_ID.test(text)) && !privateValues.isIn(text) ? `=${shown}` : "";
     const isNamed = place.part === "headers" || place.path.length < 2 || this.names.isKnown(place.name);
-    return `{{find.${(isNamed && place.name.replaceAll(/[^\w-]/g, "")) || "id"}.${this.numbers.get(text)}${fallback}${typeOf(value, place)}}}`;
+    return `{{find.${(isNamed && place.name.replaceAll(/[^\w-]/g, "")) || "id"}.${number}${fallback}${typeOf(value, place)}}}`;
   }
 
   /** Whether the value may have come from a response that the recording lacks. API keys and passwords never do. */
@@ -342,7 +325,7 @@ export class StepWriter {
       return this.find(value, place);
     if (standIn === undefined) return value;
     // Require a variable only for values that may be keys, since the machine file cannot be loaded without it.
-    const isOfService = Object.values(this.surroundings.env).includes(text);
+    const isOfService = Object.values(this.facts.env).includes(text);
     if (!isOfService && !isRandom(text) && !UUID.test(text)) return standIn;
     // Limit the number of variables per header, since its value may differ in every request.
     const values = this.headerValues.get(name) ?? [];
@@ -381,7 +364,8 @@ export class StepWriter {
     // Keep a redirect target that consists of known route words.
     const [, host, path = ""] = /^(?:https?:\/\/([^/]+))?((?:\/[a-z-]*)*)$/.exec(text) ?? [];
     if (!path.split("/").every(this.names.isKnown)) return standIn ?? value;
-    return host === this.surroundings.host ? `{{origin}}${path}` : path === text ? value : (standIn ?? value);
+    if (host === this.facts.host) return `{{origin}}${path}`;
+    return path === text ? value : (standIn ?? value);
   }
 }
 

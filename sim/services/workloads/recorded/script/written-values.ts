@@ -28,8 +28,10 @@ const inField: Restore = (value, texts) => {
 const inFields = (fields: unknown, texts: unknown, restore: Restore): unknown =>
   isObject(fields) ? mapFields(fields, (field, name) => restore(field, fieldsOf(texts)[name])) : fields;
 
-const inHeader: Restore = (value, texts) =>
-  typeof value === "number" ? inField(value, texts) : typeof texts === "string" ? texts : value;
+const inHeader: Restore = (value, texts) => {
+  if (typeof value === "number") return inField(value, texts);
+  return typeof texts === "string" ? texts : value;
+};
 
 const inEntry: Restore = (entry, texts) =>
   !isObject(entry)
