@@ -1,9 +1,9 @@
 /** Determines which writes persist in a run without faults. After faults, the final check requires only those writes to persist. */
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { waitUntilListening } from "./listening.ts";
-import { type ExpectedResource, type Patience, readBack, type Reading } from "./read-back.ts";
+import { type ExpectedResource, type RetryPolicy, readBack, type Reading } from "./read-back.ts";
 
-type Reader = Patience & { readonly machine: string };
+type Reader = RetryPolicy & { readonly machine: string };
 
 /** Longer than the built-in service scenarios, so that any resource that expires during them also expires in the fault-free run. */
 const EXPIRY_WAIT_MS = 30_000;
@@ -15,7 +15,7 @@ export async function waitForExpiry(reader: Reader, port: number, hasResources: 
   await waitUntilListening(client, machine, port);
 }
 
-interface Lasting<Sent, Write> {
+interface LastingWrites<Sent, Write> {
   /** The writes whose resources were read back correctly at least once and never incorrectly, each with one such read. */
   readonly writes: ReadonlyMap<Write, Reading<Sent>>;
   /** The read responses that showed that the other writes do not persist. */
@@ -34,14 +34,14 @@ export async function measureDurability<Sent, Write>(
   resources: readonly ExpectedResource<Sent>[],
   writeOf: (resource: ExpectedResource<Sent>) => Write,
   isHidden: (creation: Sent) => boolean = () => false,
-): Promise<Record<"created" | "deleted", Lasting<Sent, Write>>> {
+): Promise<Record<"created" | "deleted", LastingWrites<Sent, Write>>> {
   const readings = new Map<"created" | "deleted", Reading<Sent>[]>();
   for await (const reading of readBack(reader, [reader.machine], resources)) {
     const kind = reading.deletion === undefined ? "created" : "deleted";
     const isExcused = kind === "created" && reading.verdict === "broken" && isHidden(reading.creation);
     pushTo(readings, kind, isExcused ? { ...reading, verdict: "unknown" } : reading);
   }
-  const judge = (all: readonly Reading<Sent>[] = []): Lasting<Sent, Write> => {
+  const judge = (all: readonly Reading<Sent>[] = []): LastingWrites<Sent, Write> => {
     const writes = new Map(
       all.filter(({ verdict }) => verdict === "met").map((each) => [writeOf(each), each]),
     );

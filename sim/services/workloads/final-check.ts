@@ -1,7 +1,7 @@
 /** The last operation of a run. It signs in, reads back created and deleted resources, and repeats each request that worked before. */
 import { type Client, TIMEOUT_MS_MIN, TIMEOUTS } from "./generated-workload.ts";
 import type { Problem } from "./problem-invariants.ts";
-import { type ExpectedResource, isServerFailure, type Patience, readBack, retried } from "./read-back.ts";
+import { type ExpectedResource, isServerFailure, type RetryPolicy, readBack, retried } from "./read-back.ts";
 
 /** Matches field names that suggest expiry. A resource with such a field may legitimately be gone by the end of the run. */
 export const EXPIRY = /[eE]xpir|^ttl|_ttl|Ttl|TTL/;
@@ -41,35 +41,35 @@ export interface CheckTarget<Sent> {
 export async function runFinalCheck<Sent>(
   client: Client,
   deadlineMs: number,
-  targetOf: (patience: Patience) => CheckTarget<Sent>,
+  targetOf: (retries: RetryPolicy) => CheckTarget<Sent>,
 ): Promise<Checked> {
   const checked: Checked = { reads: 0, calls: 0, isComplete: false, problems: [] };
   // Plans saved by older versions have a deadline of only six request timeouts.
   const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
   // Allow time to recover: database drivers drop a dead connection only after 30 or 60 s, and the service then works again.
   const recoveredAtMs = client.nowMs() + deadlineMs - 6 * timeoutMs;
-  const patience = { client, timeoutMs, recoveredAtMs };
-  const target = targetOf(patience);
+  const retries = { client, timeoutMs, recoveredAtMs };
+  const target = targetOf(retries);
   await Promise.race([
-    check(target, { ...patience, isSequential: target.isSequential ?? false }, checked),
+    check(target, { ...retries, isSequential: target.isSequential ?? false }, checked),
     client.sleep(deadlineMs * 0.99),
   ]);
   return { ...checked, problems: [...checked.problems] };
 }
 
-async function check<Sent>(target: CheckTarget<Sent>, patience: Patience, checked: Checked): Promise<void> {
+async function check<Sent>(target: CheckTarget<Sent>, retries: RetryPolicy, checked: Checked): Promise<void> {
   const { quote } = target;
   const { problems } = checked;
   const hasFailed = (sent: Sent): boolean => isServerFailure(quote(sent).status);
   const rejected = await target.signIn();
   if (rejected !== undefined && hasFailed(rejected))
     return void problems.push(lastingFailure(quote(rejected)));
-  await checkResources(target, patience, checked);
+  await checkResources(target, retries, checked);
   if (problems.some((problem) => problem.check === "no-lasting-5xx")) return;
   for await (const { post, listing } of target.lostEntries?.() ?? [])
     problems.push(lostWrite(quote(post), quote(listing), "unlisted"));
   for (const probe of target.probes()) {
-    const sent = await retried(patience, probe, (each) => !hasFailed(each));
+    const sent = await retried(retries, probe, (each) => !hasFailed(each));
     checked.calls++;
     if (hasFailed(sent)) return void problems.push(lastingFailure(quote(sent)));
   }
@@ -79,13 +79,13 @@ async function check<Sent>(target: CheckTarget<Sent>, patience: Patience, checke
 /** Reports at most one loss and one failing read for each route. */
 async function checkResources<Sent>(
   { machines, resources, quote }: CheckTarget<Sent>,
-  patience: Patience,
+  retries: RetryPolicy,
   checked: Checked,
 ): Promise<void> {
   const [lost, failed] = [new Set<string>(), new Set<string>()];
   const writeOf = ({ creation, deletion }: ExpectedResource<Sent>): Quoted => quote(deletion ?? creation);
   const isNeeded = (resource: ExpectedResource<Sent>): boolean => !lost.has(writeOf(resource).label);
-  for await (const reading of readBack(patience, machines, resources(), isNeeded)) {
+  for await (const reading of readBack(retries, machines, resources(), isNeeded)) {
     const { result, verdict, response, creation, deletion, confirmLoss } = reading;
     if (result === "unknown") continue;
     if (result === "failed") {
@@ -93,7 +93,7 @@ async function checkResources<Sent>(
       if (!failed.has(label)) checked.problems.push(lastingFailure(quote(response)));
       failed.add(label);
       // Stop, because retrying this read has used up the time for the remaining reads.
-      if (patience.isSequential === true) return;
+      if (retries.isSequential === true) return;
     }
     checked.reads++;
     if (result === "failed" || verdict === "met") continue;

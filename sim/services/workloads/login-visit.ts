@@ -7,7 +7,7 @@ import { type Connection, jsonRequest, sendRequest } from "./send-request.ts";
 import type { Served } from "./openapi/served-description.ts";
 import { CONTENT_TYPES } from "./encode-request.ts";
 
-export interface LoginAnswer {
+export interface LoginResponse {
   readonly isAccepted: boolean;
   readonly headers: Headers;
   /** The response body, parsed if it is JSON. */
@@ -20,13 +20,13 @@ export interface LoginVisit {
   /** Returns the headers for the next request: the fixed headers, the cookies and the CSRF token. */
   headers(): Readonly<Record<string, string>>;
   /** Sends a POST if there is a body, and otherwise a GET. */
-  send(path: string, body?: object, isForm?: boolean): Promise<LoginAnswer>;
+  send(path: string, body?: object, isForm?: boolean): Promise<LoginResponse>;
   /** @returns whether a CSRF token was found in the page or its cookies */
   fetchCsrf(path: string): Promise<boolean>;
 }
 
 export const CSRF = /[cx]srf|authenticity|verificationtoken|antiforgery/i;
-const ANSWER_LENGTH_MAX = 200;
+const RESPONSE_LENGTH_MAX = 200;
 
 export function createLoginVisit(
   { url, ...connection }: Connection,
@@ -41,7 +41,12 @@ export function createLoginVisit(
       (target) => cookieHeader(cookies, target) || cookiesOf(fixed)(target),
     );
 
-  async function send(path: string, fields?: object, isForm = false, hasMoved = false): Promise<LoginAnswer> {
+  async function send(
+    path: string,
+    fields?: object,
+    isForm = false,
+    hasMoved = false,
+  ): Promise<LoginResponse> {
     const form = { ...fields, ...(csrf?.field !== undefined && { [csrf.field]: csrf.token }) };
     const asForm = {
       headers: { "content-type": CONTENT_TYPES.form },
@@ -66,7 +71,7 @@ export function createLoginVisit(
       headers: response.headers,
       body,
       description:
-        `${isPath ? `${request.method} ` : ""}${path} got HTTP ${status} ${isRedirect ? `to ${target}` : text.slice(0, ANSWER_LENGTH_MAX)}`.trim(),
+        `${isPath ? `${request.method} ` : ""}${path} got HTTP ${status} ${isRedirect ? `to ${target}` : text.slice(0, RESPONSE_LENGTH_MAX)}`.trim(),
     };
   }
 

@@ -1,7 +1,7 @@
 /** Implements the most common `login`: post a password, then send the response's token or cookies with later requests. */
 import { cookiesOf, withCookies } from "./cookies.ts";
 import type { OpenapiSettings } from "./declarations.ts";
-import { createLoginVisit, type LoginAnswer, type LoginVisit, targetOf } from "./login-visit.ts";
+import { createLoginVisit, type LoginResponse, type LoginVisit, targetOf } from "./login-visit.ts";
 import { fieldsOf, isObject, leavesOf, listOf, textOf } from "./openapi/json.ts";
 
 export interface PasswordLoginSettings {
@@ -119,7 +119,7 @@ function withOtherName(body: object): object {
   }) as object;
 }
 
-function tokenIn({ body, headers }: LoginAnswer): string | undefined {
+function tokenIn({ body, headers }: LoginResponse): string | undefined {
   const leaves = namedLeaves([
     body,
     ...[...headers].flatMap(([name, token]) => (TOKEN_HEADER.test(name) ? { token } : [])),
@@ -131,7 +131,7 @@ function tokenIn({ body, headers }: LoginAnswer): string | undefined {
 }
 
 /** Finds a token that the API returns as a resource, whose `id` is the secret. */
-const idIn = ({ body }: LoginAnswer): string | undefined =>
+const idIn = ({ body }: LoginResponse): string | undefined =>
   namedLeaves(body).find(
     ({ names: [name, path = ""], value }) =>
       name === "id" && !/user|account/i.test(path) && value.length >= TOKEN_LENGTH_MIN,
@@ -178,10 +178,7 @@ async function follow(
   const filled = JSON.stringify(body, (_, value: unknown) =>
     value === "*" ? decodeURIComponent(token) : value,
   );
-  return (
-    await visit.send(
-      path.replace("*", () => token),
-      body && (JSON.parse(filled) as object),
-    )
-  ).description;
+  const target = path.replace("*", () => token);
+  const { description } = await visit.send(target, body && (JSON.parse(filled) as object));
+  return description;
 }

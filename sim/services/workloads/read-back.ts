@@ -2,7 +2,7 @@
 import type { Client } from "./generated-workload.ts";
 import { fieldsOf, leavesOf } from "./openapi/json.ts";
 
-export interface Patience {
+export interface RetryPolicy {
   readonly client: Client;
   /** The timeout of one request. Retries continue for twice this long. */
   readonly timeoutMs: number;
@@ -14,7 +14,7 @@ export interface Patience {
 
 /** Calls `attempt` until `isGood` or time runs out, because a pool may still hold broken connections and a replica may lag. */
 export async function retried<T>(
-  { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, isSequential = false }: Patience,
+  { client: { nowMs, sleep }, timeoutMs, recoveredAtMs = 0, isSequential = false }: RetryPolicy,
   attempt: (count: number) => Promise<T>,
   isGood: (result: T) => boolean,
   hasFailed: (result: T) => boolean = () => true,
@@ -85,14 +85,14 @@ const APART_MS = 20;
  * @param isNeeded lets a sequential client skip reads, after the caller has seen the earlier results
  */
 export async function* readBack<Sent>(
-  patience: Patience,
+  retries: RetryPolicy,
   machines: readonly string[],
   resources: readonly ExpectedResource<Sent>[],
   isNeeded: (resource: ExpectedResource<Sent>) => boolean = () => true,
 ): AsyncGenerator<Reading<Sent>> {
   const read = (resource: ExpectedResource<Sent>, machine: string): Promise<Reading<Sent>> =>
     retried(
-      patience,
+      retries,
       async () => {
         const seen = await resource.read(machine);
         return { ...resource, ...seen, verdict: verdictOf(resource, seen.result) };
@@ -100,16 +100,16 @@ export async function* readBack<Sent>(
       ({ verdict }) => verdict === "met" || verdict === "unknown",
       ({ verdict }) => verdict === "failed",
     );
-  if (patience.isSequential === true) {
+  if (retries.isSequential === true) {
     for (const resource of resources)
       for (const machine of machines) if (isNeeded(resource)) yield await read(resource, machine);
     return;
   }
-  const apartMs = Math.min(APART_MS, patience.timeoutMs / 2 / resources.length);
+  const apartMs = Math.min(APART_MS, retries.timeoutMs / 2 / resources.length);
   yield* await Promise.all(
     machines.flatMap((machine) =>
       resources.map(async (resource, index) => {
-        await patience.client.sleep(index * apartMs);
+        await retries.client.sleep(index * apartMs);
         return read(resource, machine);
       }),
     ),

@@ -4,7 +4,7 @@ import { LINK } from "../../workloads/recorded/providers/read-providers.ts";
 import { Names } from "../../workloads/recorded/script/names.ts";
 import { PrivateValues } from "../../workloads/recorded/script/private-values.ts";
 import type { Sources } from "../../workloads/recorded/script/project-sources.ts";
-import type { Exchange } from "../../workloads/recorded/script/select-requests.ts";
+import type { RecordedExchange } from "../../workloads/recorded/script/select-requests.ts";
 import { StandIns } from "../../workloads/recorded/script/stand-ins.ts";
 
 /** An id prefix up to this long, such as `pi_` or `cus_`, shows only the kind of object and nothing personal. */
@@ -16,7 +16,7 @@ export class Privacy {
   private readonly names: Names;
   private readonly standIns: StandIns;
 
-  constructor(given: Sources, exchanges: readonly Exchange[], recordedMs: number) {
+  constructor(given: Sources, exchanges: readonly RecordedExchange[], recordedMs: number) {
     const data = exchanges.map(({ request, reply }) => [request.body, reply?.parts.body]);
     // If the loaded packages are unknown, assume that no name comes from a package.
     const hasWord = (text: string): boolean => /^[\w.-]+$/.test(text) && given.packagesQuote?.(text) === true;

@@ -22,7 +22,7 @@ import type { SchemaWatch } from "./watch-schema.ts";
 import { readInput } from "../../nodejs/files/inputs.ts";
 import { dirname, resolve } from "../../nodejs/host/paths.ts";
 
-const ANSWER_LENGTH_MAX = 150;
+const RESPONSE_LENGTH_MAX = 150;
 
 export const schemaOf = (data: IntrospectionQuery): GraphQLSchema => buildClientSchema(data);
 
@@ -71,12 +71,12 @@ export const askForSchema = (ask: Ask, path: string, watch: SchemaWatch): Promis
 
 /** Gets the schema by introspection, or else from inside the running program. @throws WorkloadError */
 export async function introspect(ask: Ask, path: string, watch: SchemaWatch): Promise<IntrospectionQuery> {
-  const askWith = (oneOf: boolean): ReturnType<Ask> =>
+  const sendQuery = (oneOf: boolean): ReturnType<Ask> =>
     ask(path, { query: getIntrospectionQuery({ descriptions: false, oneOf }) });
-  const served = introspected(jsonOf((await askWith(true)).text));
+  const served = introspected(jsonOf((await sendQuery(true)).text));
   if (served !== undefined) return served;
   // Retry without `isOneOf`, which servers before graphql 16.9 reject.
-  const { status, text } = await askWith(false);
+  const { status, text } = await sendQuery(false);
   const older = introspected(jsonOf(text));
   // Also read the schema from inside the program, because most servers disable introspection in production.
   const own = introspected(await watch.introspect((document) => ask(path, { query: document })));
@@ -91,6 +91,6 @@ export async function introspect(ask: Ask, path: string, watch: SchemaWatch): Pr
   }
   if (own !== undefined) return own;
   throw new WorkloadError(
-    `the introspection of ${path} got HTTP ${status} ${shortened(text, ANSWER_LENGTH_MAX)}: check the path, or name a file with the option schema`,
+    `the introspection of ${path} got HTTP ${status} ${shortened(text, RESPONSE_LENGTH_MAX)}: check the path, or name a file with the option schema`,
   );
 }

@@ -43,7 +43,7 @@ const ROUTES_MAX = 100;
 const REQUESTS_MAX = 1200;
 const DURATION_MS_MAX = 30 * 60_000;
 const TIMEOUT_MS = 2000;
-const ANSWER_LENGTH_MAX = 100;
+const RESPONSE_LENGTH_MAX = 100;
 
 interface Call extends Exchange {
   readonly drawn: Input;
@@ -88,20 +88,17 @@ async function callAll(reader: Reader): Promise<{ calls: Call[]; hidden: Set<Exc
       const repeats = repeatsOf(route, round, byRoute.get(route) ?? [], isLarge);
       for (let count = 0; count < repeats; count++) {
         const id = `${route.name} ${round} ${count}`;
-        const drawn = drawInput(
-          route,
-          api.values,
-          4 * createDraw(id).int("seed", 0, 1e8) + ((round + count) % 4),
-        );
+        const seed = 4 * createDraw(id).int("seed", 0, 1e8) + ((round + count) % 4);
+        const drawn = drawInput(route, api.values, seed);
         const watched = client.watchChanges?.();
-        const answer = await send({ ...reader, id }, route, session.fill(route, drawn, id));
-        const call = { ...answer, drawn, changes: watched?.() ?? [], ofReads };
+        const exchange = await send({ ...reader, id }, route, session.fill(route, drawn, id));
+        const call = { ...exchange, drawn, changes: watched?.() ?? [], ofReads };
         if (route.method === "GET" && isSuccess(call)) ofReads.push(call.changes);
         calls.push(call);
         pushTo(byRoute, route, call);
-        if (answer.created && isMissing(await read(reader, { ...answer, created: answer.created })))
-          hidden.add(answer);
-        if (answer.status === 0) await waitUntilListening(client, reader.machine, api.port);
+        if (exchange.created && isMissing(await read(reader, { ...exchange, created: exchange.created })))
+          hidden.add(exchange);
+        if (exchange.status === 0) await waitUntilListening(client, reader.machine, api.port);
         await client.sleep(1);
       }
     }
@@ -139,21 +136,15 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     ? succeeded.filter((route) => isMeantToWrite(route) && !callsOf(route).some(hasWritten))
     : [];
   // A socket message that stored nothing is not counted as a write, since its method does not say that it is one.
-  const passing = unseen.filter(({ method }) => isMessage(method));
+  const storingNothing = unseen.filter(({ method }) => isMessage(method));
+  const healthy = succeeded.filter((route) => !callsOf(route).some(isFailure));
+  const acceptedInputsOf = (route: Route): Input[] =>
+    callsOf(route).flatMap((call) => (hasWorked(call) ? call.drawn : []));
   const creations = (routes: readonly Route[]): string | null =>
     routes.length === 0 ? null : `data from ${listed(routes.map(({ label }) => label))}`;
   return {
     succeeded: new Set(succeeded),
-    healthy: new Map(
-      succeeded
-        .filter((route) => !callsOf(route).some(isFailure))
-        .map((route) => [
-          route,
-          callsOf(route)
-            .filter(hasWorked)
-            .map(({ drawn }) => drawn),
-        ]),
-    ),
+    healthy: new Map(healthy.map((route) => [route, acceptedInputsOf(route)])),
     durable,
     deletable,
     inLists,
@@ -162,7 +153,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
     ),
     logsInAgain: secondRefusal === null,
     outcomes: api.routes.map((route) =>
-      passing.includes(route)
+      storingNothing.includes(route)
         ? { label: route.label, isWrite: false }
         : outcomeOf(route, callsOf(route), session.loginRequest()),
     ),
@@ -179,11 +170,11 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
       ),
       ...noteOf(
         "counted as working writes, although no effect was seen before the response",
-        unseen.filter((route) => !passing.includes(route)).map(({ label }) => label),
+        unseen.filter((route) => !storingNothing.includes(route)).map(({ label }) => label),
       ),
       ...noteOf(
         "not counted as writes, since they stored nothing",
-        passing.map(({ label }) => label),
+        storingNothing.map(({ label }) => label),
       ),
       ...noteOf("failed without faults, so not checked for 5xx", failed.map(described)),
       ...noteOf(
@@ -222,5 +213,5 @@ const describedByRoute = (reads: readonly Exchange[]): string[] =>
   [...new Map(reads.map((each) => [each.route, each])).values()].map(described);
 
 function described(exchange: Exchange): string {
-  return `${exchange.route.label} (${shortened(answerText(exchange), ANSWER_LENGTH_MAX)})`;
+  return `${exchange.route.label} (${shortened(answerText(exchange), RESPONSE_LENGTH_MAX)})`;
 }

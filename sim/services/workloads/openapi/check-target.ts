@@ -13,15 +13,15 @@ import { lostEntries } from "./lists.ts";
 import { expectedResource, logIn, type Reader, send } from "./resource-reads.ts";
 import type { Session } from "./session.ts";
 
-const ANSWER_LENGTH_MAX = 300;
+const RESPONSE_LENGTH_MAX = 300;
 
 export async function finalCheck(
   session: Session,
   baseline: Baseline,
   { id, machine, deadlineMs }: WorkloadCall,
 ): Promise<Checked> {
-  const checked = await runFinalCheck(session.client, deadlineMs, (patience) =>
-    targetOf({ ...patience, session, id, machine }, baseline),
+  const checked = await runFinalCheck(session.client, deadlineMs, (retries) =>
+    targetOf({ ...retries, session, id, machine }, baseline),
   );
   const mismatches = session.exchanges
     .filter(({ operation }) => operation === id)
@@ -84,7 +84,7 @@ function mayLockOut({ route, input, status }: Exchange): boolean {
 function quoted(exchange: Exchange): Quoted {
   const { route, path, input, operation, status } = exchange;
   const words = route.procedure ? [route.label, ...Object.values(input.path ?? {})] : [route.method, path];
-  const response = shortened(answerText(exchange), ANSWER_LENGTH_MAX);
+  const response = shortened(answerText(exchange), RESPONSE_LENGTH_MAX);
   return { label: route.label, request: words.join(" "), operation, status, response };
 }
 

@@ -11,7 +11,7 @@ import {
 } from "../request-source.ts";
 import { findId, itemsIn, REFERENCE } from "./ids.ts";
 import { type Fields, fieldsOf, isId, isObject, objectsIn, plainName, stemOf } from "./json.ts";
-import { fieldNames, type Route } from "./routes.ts";
+import { fieldNames, mayWrite, type Route } from "./routes.ts";
 import type { Api } from "./session.ts";
 import { isListener } from "../sockets/methods.ts";
 import { RequestFiller, STYLES } from "./request-filler.ts";
@@ -28,15 +28,12 @@ type Keep = Parameters<RequestSource["prepare"]>[0];
 export function createApiRequests(api: Api, hasLogin: boolean): RequestSource {
   const { routes } = api;
   const pool = new ResourcePool(api);
-  const isRead = ({ method }: Route): boolean => method === "GET";
   // Only the first operations in the list are explored, so at most `READS_FIRST` reads come before the writes.
-  const all = routes.filter(isRead);
+  const all = routes.filter(({ method }) => method === "GET");
   const isCreated = ({ kind }: Route): number => Number(routes.some(({ creates }) => creates?.kind === kind));
   const reads = all.length > READS_FIRST ? all.toSorted((a, b) => isCreated(b) - isCreated(a)) : all;
   return {
-    operations: reads
-      .toSpliced(READS_FIRST, 0, ...routes.filter((route) => !isRead(route) && !isListener(route.method)))
-      .map(({ name }) => name),
+    operations: reads.toSpliced(READS_FIRST, 0, ...routes.filter(mayWrite)).map(({ name }) => name),
     listeners: routes.filter(({ method }) => isListener(method)).map(({ name }) => name),
     styleCount: STYLES.length,
     withField: (input, { path, value }) => withFieldSet(input, { path: ["body", ...path], value }),

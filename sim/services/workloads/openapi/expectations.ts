@@ -8,8 +8,7 @@ import { type Created, type Exchange, isChange, isNotFound, isSuccess } from "./
 import { indexBy } from "./index-by.ts";
 import { leavesOf, textsIn } from "./json.ts";
 import { createRelations } from "./relations.ts";
-import type { Route } from "./routes.ts";
-import { isListener } from "../sockets/methods.ts";
+import { mayWrite, type Route } from "./routes.ts";
 
 export interface Expectation {
   readonly creation: Created;
@@ -34,11 +33,7 @@ export function expectationsOf(
   // the service retried it internally.
   const writes = exchanges.filter(
     (each) =>
-      each.route.method === "DELETE" ||
-      (each.route.method !== "GET" &&
-        !isListener(each.route.method) &&
-        !isNotFound(each) &&
-        each.status !== 401),
+      each.route.method === "DELETE" || (mayWrite(each.route) && !isNotFound(each) && each.status !== 401),
   );
   const creations = exchanges.filter(isCreated);
   const senders = indexBy(writes, sentBy);

@@ -5,9 +5,9 @@ import { type Exchange, isSuccess } from "./exchange.ts";
 import { indexBy } from "./index-by.ts";
 import { textsIn } from "./json.ts";
 import { type Reader, send } from "./resource-reads.ts";
-import type { Route } from "./routes.ts";
+import { mayWrite, type Route } from "./routes.ts";
 import type { Session } from "./session.ts";
-import { isListener } from "../sockets/methods.ts";
+import { countEach } from "../../../engine/kernel/collections.ts";
 
 interface Entry {
   readonly post: Exchange;
@@ -18,18 +18,15 @@ interface Entry {
 function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   if (route.method !== "POST" || route.slots.length > 0 || route.creates?.read !== undefined)
     return undefined;
-  const writes = routes.filter((each) => each !== route && each.method !== "GET" && !isListener(each.method));
-  if (writes.some(({ path }) => path.startsWith(route.path))) return undefined;
+  if (routes.some((each) => each !== route && mayWrite(each) && each.path.startsWith(route.path)))
+    return undefined;
   return routes.find(({ method, path }) => method === "GET" && path === route.path);
 }
 
 /** Looks up a route's acknowledged posts that contain a unique string, and that no other kind of write can have removed. */
 function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean): (route: Route) => Entry[] {
-  const writes = exchanges.filter((each) => each.route.method !== "GET" && !isListener(each.route.method));
-  const sendings = indexBy(
-    writes.flatMap(({ input }) => textsIn(input.body)),
-    (text) => [text],
-  );
+  const writes = exchanges.filter(({ route }) => mayWrite(route));
+  const counts = countEach(writes.flatMap(({ input }) => textsIn(input.body)));
   const writesOf = indexBy(writes, ({ route }) => [route]);
   const removedUntilMs = writes.reduce(
     (ms, each) => (mayRemove(each.route) ? Math.max(ms, each.endMs) : ms),
@@ -39,7 +36,7 @@ function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean)
     writesOf(route).flatMap((post) => {
       if (!isSuccess(post) || post.endMs === Infinity || post.startMs <= removedUntilMs) return [];
       const marks = textsIn(post.input.body).filter(
-        (text) => text.length >= MARK_LENGTH_MIN && sendings(text).length === 1,
+        (text) => text.length >= MARK_LENGTH_MIN && counts.get(text) === 1,
       );
       const isIn = ({ body }: Exchange): boolean => marks.some((mark) => JSON.stringify(body).includes(mark));
       return marks.length === 0 ? [] : [{ post, isIn }];

@@ -35,7 +35,7 @@ export async function loadRoutes(
 ): Promise<{ routes: Route[]; notes: string[] }> {
   const isServed = typeof description === "string" && description.startsWith("GET /");
   const { document, unfollowed, ignored } = readDescription(
-    isServed ? await askService(context, "description", (ask) => servedAt(description, ask)) : description,
+    isServed ? await withService(context, "description", (ask) => servedAt(description, ask)) : description,
     context.file,
   );
   const notes = [
@@ -49,14 +49,16 @@ export async function loadRoutes(
     const watch = watchSchema();
     const schema =
       graphql.schema === undefined
-        ? schemaOf(await askService(context, "graphql", (ask) => introspect(ask, graphql.path, watch), watch))
+        ? schemaOf(
+            await withService(context, "graphql", (ask) => introspect(ask, graphql.path, watch), watch),
+          )
         : readSchema(graphql.schema, context.file);
     procedures.push(...graphqlProcedures(schema, graphql.path));
   }
   if (trpc !== undefined) {
     const { trpcProcedures } = await import("../trpc/trpc-procedures.ts");
     const watch = watchRouter();
-    const found = await askService(context, "trpc", (ask) => trpcProcedures(ask, trpc, watch), watch);
+    const found = await withService(context, "trpc", (ask) => trpcProcedures(ask, trpc, watch), watch);
     procedures.push(...found.procedures);
     notes.push(
       ...noteOf("these routes are called with {}, since their validators cannot be read", found.unread),
@@ -84,7 +86,7 @@ async function servedAt(request: string, ask: Ask): Promise<Uint8Array> {
 }
 
 /** Starts the service, logs in and runs `work`. A failed login is ignored here, because the baseline run reports it later. */
-function askService<T>(
+function withService<T>(
   context: WorkloadContext,
   subject: string,
   work: (ask: Ask) => Promise<T>,

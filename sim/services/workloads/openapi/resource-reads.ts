@@ -1,7 +1,7 @@
 /** Builds the read requests that the fault-free run and the final check send to an OpenAPI service. */
 import {
   type ExpectedResource,
-  type Patience,
+  type RetryPolicy,
   type ReadResult,
   resultOfRead,
   retried,
@@ -12,7 +12,7 @@ import { drawInput } from "./inputs.ts";
 import type { Input, Route } from "./routes.ts";
 import type { Session } from "./session.ts";
 
-export interface Reader extends Patience {
+export interface Reader extends RetryPolicy {
   readonly session: Session;
   readonly id: string;
   readonly machine: string;

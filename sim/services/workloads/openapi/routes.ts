@@ -3,7 +3,7 @@ import { FINAL_CHECK } from "../generated-workload.ts";
 import { isWriteKind, numbered } from "../request-names.ts";
 import { type Fields, fieldsOf, isObject, listOf, stemOf, textOf } from "./json.ts";
 import { partsOf } from "./schema-keywords.ts";
-import { SOCKET_METHODS } from "../sockets/methods.ts";
+import { isListener, SOCKET_METHODS } from "../sockets/methods.ts";
 
 export interface Route {
   /** The operation name that plans use for this route. */
@@ -117,6 +117,9 @@ export const nameInSource = ({ parentFields }: Route, name: string): string =>
   parentFields?.has(name) ? "id" : name;
 
 export const fullPath = ({ basePath, path }: Route): string => basePath.replace(/\/$/, "") + path;
+
+/** Whether the method allows a write: it is neither GET nor one that only listens on a socket. */
+export const mayWrite = ({ method }: Route): boolean => method !== "GET" && !isListener(method);
 
 /** Whether the route looks like a write, judging by its method and name. Signing in does not count. */
 export const isMeantToWrite = ({ procedure, method, path, label }: Route): boolean =>

@@ -41,10 +41,10 @@ export async function findDescription(
   let requests = 0;
   for (const target of queue) {
     if (requests++ === REQUESTS_MAX) break;
-    const answer = await ask(target);
-    first ??= answer;
-    const links = answer.status >= 300 && answer.status < 400 ? [answer.location ?? ""] : [];
-    const description = answer.status === 200 ? descriptionIn(answer.text, links) : undefined;
+    const response = await ask(target);
+    first ??= response;
+    const links = response.status >= 300 && response.status < 400 ? [response.location ?? ""] : [];
+    const description = response.status === 200 ? descriptionIn(response.text, links) : undefined;
     if (description !== undefined) return { path: target, description };
     for (const link of links.filter((each) => URL.canParse(each, ORIGIN + target))) {
       const { pathname, search } = new URL(link, ORIGIN + target);

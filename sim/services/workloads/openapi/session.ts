@@ -2,7 +2,7 @@
 import { type Credentials, credentialsOf } from "../credentials.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import { isUndecided } from "../final-check.ts";
-import type { Client } from "../generated-workload.ts";
+import { type Client, type WorkloadCall } from "../generated-workload.ts";
 import { type Received, sendRequest } from "../send-request.ts";
 import { encodeRequest, pathOf } from "./encode-request.ts";
 import { errorText, type Exchange, isSuccess } from "./exchange.ts";
@@ -24,11 +24,7 @@ export interface Api {
   readonly mismatchOf: (schema: unknown, value: unknown) => string | undefined;
 }
 
-interface Caller {
-  readonly id: string;
-  readonly machine: string;
-  readonly signal: AbortSignal;
-}
+type Caller = Pick<WorkloadCall, "id" | "machine" | "signal">;
 
 export interface Session {
   readonly api: Api;

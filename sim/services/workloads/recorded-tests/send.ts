@@ -9,7 +9,7 @@ import type { TestRequest } from "./suite.ts";
 
 /** Headers that describe the test's original connection, and so are not replayed. */
 const OF_CONNECTION = new Set(["connection", "keep-alive", "transfer-encoding", "content-length", "expect"]);
-const ANSWER_BYTES_MAX = 2_000_000;
+const RESPONSE_BYTES_MAX = 2_000_000;
 
 interface Target {
   readonly host: string;
@@ -30,7 +30,7 @@ function sendOnce(clients: StartedInstance, request: TestRequest, target: Target
   return new Promise((resolve, reject) => {
     const { request: begin } = clients.builtIn("http") as typeof http;
     begin({ ...target, method, path, headers, agent: false }, (response) => {
-      const answer = new Body(ANSWER_BYTES_MAX);
+      const answer = new Body(RESPONSE_BYTES_MAX);
       response.on("data", answer.add).on("error", reject);
       response.on("end", () => {
         const text = answer.bytes(response.headers["content-encoding"]).toString();

@@ -41,11 +41,8 @@ export function requestId(test: string, label: string, nth: number): string {
   const hash = createHash("sha256")
     .update(JSON.stringify([test, label, nth]))
     .digest("hex");
-  return `${label
-    .toLowerCase()
-    .replaceAll(/[^a-z\d]+/g, "-")
-    .slice(0, 40)
-    .replace(/-$/, "")}-${hash.slice(0, 10)}`;
+  const words = label.toLowerCase().replaceAll(/[^a-z\d]+/g, "-");
+  return `${words.slice(0, 40).replace(/-$/, "")}-${hash.slice(0, 10)}`;
 }
 
 /** @param name the file name as written in the machine file @throws WorkloadError */

@@ -100,7 +100,7 @@ export const isRead = (request: HttpRequest): boolean =>
   graphqlOf(request)?.isRead === true;
 
 /** Whether the request is a `POST` that stores nothing, such as `/teams/check-slug`. */
-export const onlyAsks = ({ method, path, body }: HttpRequest): boolean =>
+export const isReadOnlyPost = ({ method, path, body }: HttpRequest): boolean =>
   isPostedRead(`${method} ${path}`, body === undefined ? "" : JSON.stringify(body));
 
 /** Returns the name of a SvelteKit or Next.js server action, which distinguishes the actions of one page. */

@@ -2,7 +2,7 @@
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { finalCheckNote, listed, noteOf, type Outcome } from "../generated-workload.ts";
-import { isRead, labelOf, onlyAsks } from "./http-request.ts";
+import { isRead, labelOf, isReadOnlyPost } from "./http-request.ts";
 import type { Baseline } from "./replay/baseline.ts";
 import { hasRecorded } from "./replay/recorded-values.ts";
 import type { Template } from "./replay/template.ts";
@@ -10,10 +10,10 @@ import { namesNewAccount, type Sent } from "./replay/user.ts";
 import { type RecordedStep, VISITOR } from "./script/script.ts";
 import { PASSWORD } from "./script/stand-ins.ts";
 
-const ANSWER_LENGTH_MAX = 100;
+const RESPONSE_LENGTH_MAX = 100;
 
 /** A POST with one of these words in its label counts as a read, unless it was seen to have an effect. */
-const ASKS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
+const READ_WORDS = /[/ ._-](?:get|list|fetch|load|find|search|query|count|check|verify|validate)/i;
 
 /** Recorded requests that differ only in their values form one operation, which is named after the first of them. */
 export type Operations = ReadonlyMap<string, readonly [RecordedStep, ...RecordedStep[]]>;
@@ -45,7 +45,7 @@ export function failedSignIn(operations: Operations, baseline: Baseline): [Recor
 export function outcomeOf(step: RecordedStep, sent: Sent | undefined, hasEffect = false): Outcome {
   const isWrite =
     !isRead(step) &&
-    (hasEffect || !onlyAsks(step)) &&
+    (hasEffect || !isReadOnlyPost(step)) &&
     !step.isSignIn &&
     step.account !== VISITOR &&
     step.isSubscription !== true;
@@ -69,7 +69,7 @@ export function routeOutcomes(operations: Operations, baseline: Baseline): Outco
       return { ...outcomeOf(same[0], undefined, hasEffect), isWithoutEffect: true };
     const outcome = outcomeOf(same[0], failure, hasEffect);
     if (outcome.isWrite !== true || hasEffect) return outcome;
-    if (ASKS.test(outcome.label) && same[0].method === "POST") return { ...outcome, isWrite: false };
+    if (READ_WORDS.test(outcome.label) && same[0].method === "POST") return { ...outcome, isWrite: false };
     return outcome.refusal === undefined ? { ...outcome, isWithoutEffect: true } : outcome;
   });
 }
@@ -80,7 +80,7 @@ export function described({ template, refusal = "" }: Sent): string {
   );
   const names = [...new Set(guessed.map(({ place }) => (place.part === "path" ? "its id" : place.name)))];
   const cause = names.length === 0 ? "" : `; no link found for ${names.join(", ")}`;
-  return `${template.label} (${shortened(refusal, ANSWER_LENGTH_MAX)}${cause})`;
+  return `${template.label} (${shortened(refusal, RESPONSE_LENGTH_MAX)}${cause})`;
 }
 
 export function notesOn(operations: Operations, baseline: Baseline): string[] {
@@ -138,7 +138,7 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
     ...(secondSignIn === undefined
       ? []
       : [
-          `a second sign-in fails, so the first session is kept: ${shortened(secondSignIn, 2 * ANSWER_LENGTH_MAX)}`,
+          `a second sign-in fails, so the first session is kept: ${shortened(secondSignIn, 2 * RESPONSE_LENGTH_MAX)}`,
         ]),
     finalCheckNote(
       durable.size === 0 ? null : `data from ${labels(durable.keys())}`,

@@ -10,7 +10,7 @@ import { type Platform, SocketRefusal, TRANSPORTS } from "./transports.ts";
 import { isOnSocket } from "./methods.ts";
 import { fieldsOf } from "../openapi/json.ts";
 
-export interface Surroundings extends Platform {
+export interface SocketHost extends Platform {
   /** Waits until the server has had time to process a message that gets no acknowledgement. */
   readonly settle: () => Promise<void>;
   /** Runs `work` without attributing it to the current operation, and then resumes that operation. */
@@ -41,17 +41,17 @@ export const withSockets =
 const isError = (data: unknown): boolean => isErrorBody(data) || Boolean(fieldsOf(data)["error"]);
 
 export class SocketClient {
-  private readonly surroundings: Surroundings;
+  private readonly host: SocketHost;
   private readonly kept = new Map<string | undefined, Connection>();
   private listenerCount = 0;
 
-  constructor(surroundings: Surroundings) {
-    this.surroundings = surroundings;
+  constructor(host: SocketHost) {
+    this.host = host;
   }
 
   /** Responds with 202 for a message without an acknowledgement. Rejects if the connection breaks. */
   async fetch(url: string, init: RequestInit): Promise<Response> {
-    const { Response } = this.surroundings.global;
+    const { Response } = this.host.global;
     try {
       const body = await this.perform(socketRequestOf(url, init), init.signal);
       if (body === undefined) return new Response(null, { status: 202 });
@@ -67,7 +67,7 @@ export class SocketClient {
   }
 
   private async perform(request: SocketRequest, signal: RequestInit["signal"]): Promise<unknown> {
-    const { aside, settle, pushes } = this.surroundings;
+    const { aside, settle, pushes } = this.host;
     const { message, subscriptions, shared } = request;
     signal?.throwIfAborted();
     const aborted = new Promise<never>((_, reject) =>
@@ -97,7 +97,7 @@ export class SocketClient {
   }
 
   private connect(request: SocketRequest): Connection {
-    const { settle, pushes } = this.surroundings;
+    const { settle, pushes } = this.host;
     const listener = request.message === undefined ? ++this.listenerCount : 0;
     let [open, end] = [(): void => {}, (_error: Error): void => {}];
     const opened = new Promise<void>((resolve) => void (open = resolve));
@@ -119,7 +119,7 @@ export class SocketClient {
             pushes?.push({ machine: CLIENTS, table, row, keyFields: [], count: 1, isTemporary: true });
         },
       },
-      this.surroundings,
+      this.host,
     );
     return {
       number: listener,

@@ -105,13 +105,9 @@ export async function runSuite(root: Task, host: SuiteHost): Promise<void> {
     host.inTest(false);
     const after = parents.toReversed().flatMap(({ afterEach }) => ordered(afterEach));
     if (inherited.length === 0) errors.push(...(await cleanUp([...after, ...ordered(cleanups)])));
-    host.ended(
-      line
-        .slice(1)
-        .map((each) => each.name)
-        .join(" > "),
-      errors.filter((error) => error !== SKIPPED),
-    );
+    const names = line.slice(1).map((each) => each.name);
+    const failures = errors.filter((error) => error !== SKIPPED);
+    host.ended(names.join(" > "), failures);
   }
 
   await runTask(root, [], []);

@@ -8,17 +8,14 @@ import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import { type Fields, mapFields } from "../openapi/json.ts";
 import { type Body, type Runner, unsupported } from "./suite.ts";
 import { dirname, urlOfPath } from "../../nodejs/host/paths.ts";
+import type { SuiteHost } from "./run-suite.ts";
 
-export interface RunnerModules {
+export interface RunnerModules extends Partial<Pick<SuiteHost, "begin" | "errors">> {
   readonly given: Readonly<Record<string, object>>;
   readonly globals: object;
   readonly context: object;
   /** Extra fields for `import.meta`. */
   readonly meta?: object;
-  /** Called before each test's hooks. `later` registers a cleanup function. */
-  readonly begin?: (later: (body: Body) => void) => void;
-  /** Returns the test's failures that were not thrown, such as too few assertions. */
-  readonly errors?: () => unknown[];
 }
 
 interface Host {

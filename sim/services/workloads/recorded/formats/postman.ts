@@ -156,15 +156,8 @@ function requestOf(item: Item, filled: (text: string) => string): RecordedReques
   );
   const auth = item.getAuth();
   const type = auth?.type ?? "";
-  const {
-    token,
-    accessToken,
-    username,
-    password,
-    key = "",
-    value = "",
-    in: where,
-  } = Object.fromEntries(filledPairs(auth?.parameters()));
+  const parameters = Object.fromEntries(filledPairs(auth?.parameters()));
+  const { token, accessToken, username, password, key = "", value = "", in: where } = parameters;
   if (type === "basic") headers["authorization"] = basicAuthorization(`${username}:${password}`);
   else if (/^(?:bearer|oauth2|jwt)$/.test(type))
     headers["authorization"] = `Bearer ${token || accessToken || filled("{{token}}")}`;
@@ -210,10 +203,8 @@ function savedBy(item: Item): [variable: string, path: string[]][] {
     if (node.type === "Identifier") return pathOf(constants.get(node.name), depth + 1);
     if (node.type === "CallExpression")
       return /^(?:json|parse)$/.test(memberOf(node.callee) ?? "") ? [] : undefined;
-    const [outer, name] = [
-      node.type === "MemberExpression" ? pathOf(node.object, depth + 1) : undefined,
-      memberOf(node),
-    ];
+    const outer = node.type === "MemberExpression" ? pathOf(node.object, depth + 1) : undefined;
+    const name = memberOf(node);
     return outer === undefined || name === undefined || name in {} ? undefined : [...outer, name];
   }
 

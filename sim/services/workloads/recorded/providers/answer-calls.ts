@@ -141,7 +141,7 @@ function constantOf(inner: string, seed: string, nowMs: number): Id | undefined 
   return found?.kind === "made-up" ? madeUp(found.form, seed) : undefined;
 }
 
-function answerOf({ status = 200, headers = {}, json, form, text }: Entry, lookup: Lookup): RecordedAnswer {
+function responseOf({ status = 200, headers = {}, json, form, text }: Entry, lookup: Lookup): RecordedAnswer {
   const textsOf = (fields: object) =>
     mapFields(filled(fields, lookup), (value) => String((value as Id | null) ?? ""));
   function contentOf(): [type: string | undefined, body: string] {
@@ -192,7 +192,7 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       const named = (name: string) =>
         scope.get(name) ??
         (relations.subject ? undefined : [...newestFirst(previous)].find((each) => each.name === name));
-      const answer = answerOf(entry, (inner, where) => {
+      const answer = responseOf(entry, (inner, where) => {
         const [, name, place] = isMadeUp(inner) ? [] : (LINK.exec(inner) ?? []);
         if (place === undefined) return constantOf(inner, where, nowMs);
         return (name === undefined ? own : named(name))?.values.get(place);

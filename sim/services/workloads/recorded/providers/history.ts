@@ -10,8 +10,6 @@ export interface Played extends Relations {
   readonly call: SentCall;
   /** The values that the call sent, and the values that the provider generated for it. */
   readonly values: Values;
-  /** Maps each id that first appeared in this call to its field path. */
-  readonly ids: ReadonlyMap<string, string>;
   readonly previous: Played | undefined;
 }
 
@@ -26,6 +24,7 @@ export interface Relations {
   readonly makers: ReadonlySet<Played>;
   /** The ids chosen by the service (not by the provider) that this call shares with `subject`. */
   readonly shared: readonly string[];
+  /** Maps each id that first appeared in this call to its field path. */
   readonly ids: ReadonlyMap<string, string>;
 }
 
@@ -46,13 +45,9 @@ export function* newestFirst(last: Played | undefined): Iterable<Played> {
 
 /** Relates a call to earlier calls by shared ids. `open` lists its variable path segments. */
 export function relate({ values }: SentCall, open: readonly string[], last: Played | undefined): Relations {
-  const unknown = new Map(
-    [...values].flatMap(([place, value]) =>
-      (open.includes(place) || /^(?:query|sent)\./.test(place)) && typeof value !== "boolean"
-        ? [[place, String(value)] as const]
-        : [],
-    ),
-  );
+  const mayHoldId = (place: string): boolean => open.includes(place) || /^(?:query|sent)\./.test(place);
+  const candidates = [...values].filter(([place, value]) => mayHoldId(place) && typeof value !== "boolean");
+  const unknown = new Map(candidates.map(([place, value]) => [place, String(value)]));
   const isId = (place: string): boolean => open.includes(place) || isIdName(nameAt(place));
   const origins = new Map<string, readonly [Played, string]>();
   // Different object types can have the same numeric ids, so prefer an earlier call whose path has the same collection name.

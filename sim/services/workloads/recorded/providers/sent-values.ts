@@ -78,16 +78,11 @@ export function sentCallOf(call: RawCall): SentCall {
   const [segments, query, body] = [segmentsOf(path), fieldsOfPairs(searchParams), bodyOf(call)];
   const graphql = graphqlOf({ method, path, query, headers: {}, body });
   // A GraphQL document may have inline values instead of variables, so extract those as fields.
-  const opened = (data: unknown): unknown =>
-    graphql === undefined || !isObject(data)
-      ? data
-      : {
-          ...data,
-          query: fieldsIn(textOf(data["query"]), IN_DOCUMENT, ([, name, string, number]) => [
-            name,
-            string ?? number,
-          ]),
-        };
+  function opened(data: unknown): unknown {
+    if (graphql === undefined || !isObject(data)) return data;
+    const pairOf = ([, name, string, number]: string[]) => [name, string ?? number];
+    return { ...data, query: fieldsIn(textOf(data["query"]), IN_DOCUMENT, pairOf) };
+  }
   add(
     "path",
     segments.map((segment) => unescape(segment)),

@@ -3,7 +3,7 @@ import { measureDurability, waitForExpiry } from "../../baseline.ts";
 import type { Client } from "../../generated-workload.ts";
 import { waitUntilListening } from "../../listening.ts";
 import type { ReadResult } from "../../read-back.ts";
-import { onlyAsks } from "../http-request.ts";
+import { isReadOnlyPost } from "../http-request.ts";
 import { nounsOf } from "../script/offers.ts";
 import { isMeantToFail, type RecordedStep, VISITOR } from "../script/script.ts";
 import { formOf } from "../script/to-script.ts";
@@ -68,10 +68,8 @@ export async function replayOnce(
   await user.callLogin(caller);
   const numbers = createNumberLinker(player, templates, caller);
   const learning = { player, numbers, finder: new LinkFinder(origins), templates, caller };
-  const refused = await learnLinks(
-    steps.filter(({ isSignOut }) => isSignOut !== true),
-    learning,
-  );
+  const beforeSignOut = steps.filter(({ isSignOut }) => isSignOut !== true);
+  const refused = await learnLinks(beforeSignOut, learning);
   return { service, learning, refused, behaviours: behavioursOf(player.changes) };
 }
 
@@ -118,7 +116,7 @@ export async function measureBaseline(
       leavesOtherWrite(template, working(), service)
     )
       moveToSetup(learned, templates, player);
-    else hasRepeated ||= !template.isRead && !onlyAsks(template.step);
+    else hasRepeated ||= !template.isRead && !isReadOnlyPost(template.step);
     if (witness !== undefined && readerOf(learned, service) !== undefined) witnesses.push(witness);
     await waitUntilListening(client, caller.machine, service.port);
   }
@@ -132,26 +130,23 @@ export async function measureBaseline(
     if (sent?.reply.status === 0) await waitUntilListening(client, caller.machine, service.port);
   }
 
-  const deletions: [deletion: Played, resource: Played][] = [];
+  const deletions: { creation: Played; deletion: Played }[] = [];
   for (const template of working().filter(isDeletion)) {
     const creation = sourcesOf(template, service).findLast(({ isRead }) => !isRead);
     if (creation === undefined || readerOf(creation, service) === undefined) continue;
     const resource = await player.playAnew(creation, caller);
-    if (resource.refusal === undefined)
-      deletions.push([await playAbout(player, template, resource, caller), resource]);
+    if (resource.refusal !== undefined) continue;
+    const deletion = await playAbout(player, template, resource, caller);
+    if (deletion.refusal === undefined) deletions.push({ creation: resource, deletion });
   }
 
   const reader = { client, machine: caller.machine, timeoutMs: TIMEOUT_MS, isSequential: true };
   await waitForExpiry(reader, service.port, witnesses.length > 0);
   const second = user.canLogIn ? await user.signIn(caller) : undefined;
+  const expected = [...witnesses.map((creation) => ({ creation })), ...deletions];
   const { created, deleted } = await measureDurability(
     reader,
-    [
-      ...witnesses.map((creation) => ({ creation })),
-      ...deletions.flatMap(([deletion, creation]) =>
-        deletion.refusal === undefined ? { creation, deletion } : [],
-      ),
-    ].map((each) => expectedResource(player, caller, { ...each, mustBeShown: false })),
+    expected.map((each) => expectedResource(player, caller, { ...each, mustBeShown: false })),
     ({ creation, deletion }) => (deletion ?? creation).template.step.name,
   );
   const durable = new Map([...created.writes].map(([name, { result }]) => [name, result]));
@@ -246,10 +241,8 @@ async function learnToRepeat(
   caller: Caller,
 ): Promise<{ learned: Template; witness?: Played; isUnique?: boolean }> {
   const { service } = player.user;
-  const before = all.slice(
-    0,
-    all.findIndex(({ step }) => step.name === template.step.name),
-  );
+  const end = all.findIndex(({ step }) => step.name === template.step.name);
+  const before = all.slice(0, end);
   const sources = new Set(sourcesOf(template, service).map(({ step }) => step.name));
   const writes = before.filter(
     (each) =>

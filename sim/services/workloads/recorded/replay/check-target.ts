@@ -14,13 +14,13 @@ import { type Caller, isFailure, type Sent } from "./user.ts";
 type Expectation = readonly [resource: Played, deletion?: Played];
 
 export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCall): Promise<Checked> =>
-  runFinalCheck<Sent>(player.user.client, call.deadlineMs, (patience) => {
+  runFinalCheck<Sent>(player.user.client, call.deadlineMs, (retries) => {
     const { user } = player;
     const { client, service } = user;
     const caller: Caller = {
       id: call.id,
       machine: call.machine,
-      signal: () => client.timeout(patience.timeoutMs),
+      signal: () => client.timeout(retries.timeoutMs),
     };
     const expectations = expectationsOf(player.log.played, baseline);
     return {
@@ -31,7 +31,7 @@ export const finalCheck = (player: Player, baseline: Baseline, call: WorkloadCal
         if (user.state.isSignedIn && (!user.canLogIn || baseline.secondSignIn !== undefined))
           return undefined;
         return retried(
-          { ...patience, isSequential: true },
+          { ...retries, isSequential: true },
           () => user.signIn(caller),
           (rejected) => rejected === undefined || !isFailure(rejected),
         );

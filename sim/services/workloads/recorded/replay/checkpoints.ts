@@ -12,7 +12,7 @@ import {
   SETUP_VALUES,
   USUAL_CHOICE,
 } from "../../request-source.ts";
-import { onlyAsks } from "../http-request.ts";
+import { isReadOnlyPost } from "../http-request.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { formOf, targetOf } from "../script/to-script.ts";
 import { accountsIn } from "./other-sender.ts";
@@ -76,7 +76,7 @@ export class Checkpoints implements RecordedSession {
       const result = await this.replayOne(send, template, before);
       byName.set(step.name, { before, rowCount, result });
       const stores = (result?.effects.length ?? 0) > 0;
-      const isWrite = !isRead && !onlyAsks(step) && !isMeantToFail(step) && !isSessionStep(template);
+      const isWrite = !isRead && !isReadOnlyPost(step) && !isMeantToFail(step) && !isSessionStep(template);
       if (isRefused !== true) missCount += Number(result === null) + Number(isWrite && !stores);
       const isNeeded = isWrite || stores || linked.has(template) || template.leadsToSession === true;
       if (result === null || !(keepsReads || isNeeded)) continue;

@@ -96,7 +96,10 @@ export async function observeFaithfully(
 }
 
 /** Returns the requests that were rejected in the recording, and that the replay either did not reject or saw store nothing. */
-export function idleRejections(steps: readonly RecordedStep[], faithful: Behaviours): RecordedStep[] {
+export function rejectionsWithoutEffect(
+  steps: readonly RecordedStep[],
+  faithful: Behaviours,
+): RecordedStep[] {
   const linked = new Set(steps.flatMap(sourcesOf));
   return steps.filter(({ name, status, onlyIfStored }) => {
     const { response = [], effects = [] } = faithful.get(name) ?? {};

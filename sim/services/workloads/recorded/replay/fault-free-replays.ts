@@ -5,7 +5,12 @@ import { isMessage } from "../../sockets/methods.ts";
 import type { RecordedStep } from "../script/script.ts";
 import { type Baseline, callerOf, measureBaseline, replayOnce } from "./baseline.ts";
 import { type ConfirmedLinks, confirmLinks } from "./confirm-links.ts";
-import { type Behaviours, idleRejections, observeFaithfully, withNeededValues } from "./faithful-values.ts";
+import {
+  type Behaviours,
+  rejectionsWithoutEffect,
+  observeFaithfully,
+  withNeededValues,
+} from "./faithful-values.ts";
 import type { Origins } from "./find-links.ts";
 import { onOpenConnections, subscriptionsIn, withSubscriptions } from "./subscriptions.ts";
 
@@ -82,7 +87,7 @@ export async function replayWithoutFaults(
     : [];
   const subscribed = withSubscriptions(chosen, subscriptions);
   const faithful: Behaviours = isInsideRun ? new Map() : await observeFaithfully(subscribed, observe);
-  const idle = idleRejections(subscribed, faithful);
+  const idle = rejectionsWithoutEffect(subscribed, faithful);
   const simplified = subscribed.filter((step) => !idle.includes(step));
   const tried = await replay(simplified, variants[0]);
   const { steps, differing } = await withNeededValues(

@@ -51,16 +51,13 @@ export class Player {
         return source === undefined ? user.linked(link) : locate(source.parts, link, source.shift)?.value;
       },
     });
-    const begun = {
+    const open: Played = {
       template,
       input,
       sources,
       operation: caller.id,
       generation: user.state.generation,
       start: log.time++,
-    };
-    const open: Played = {
-      ...begun,
       request: template.step,
       reply: { status: 0, parts: {} },
       refusal: "no answer",
@@ -71,12 +68,8 @@ export class Player {
     const at = log.played.push(open) - 1;
     const sent = await user.send(template, input, caller);
     const { parts, status } = sent.reply;
-    const shift = shiftOf(
-      template,
-      parts,
-      log.played.filter(({ refusal }) => refusal === undefined),
-      user.service,
-    );
+    const accepted = log.played.filter(({ refusal }) => refusal === undefined);
+    const shift = shiftOf(template, parts, accepted, user.service);
     return (log.played[at] = {
       ...open,
       ...sent,

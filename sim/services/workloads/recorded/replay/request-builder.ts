@@ -38,7 +38,7 @@ export interface Adjustment {
 export const isOriginal = ({ owner, resource }: Holder): boolean => owner === 1 && resource === 0;
 
 /** Returns the sign-in requests that trigger an email from which this request takes a URL or a code. */
-export const handoversOf = (template: Template, { templates }: Service): Template[] =>
+export const mailSourcesOf = (template: Template, { templates }: Service): Template[] =>
   template.step.isSignIn
     ? linksOf(template).flatMap((slot) => {
         const source = templates.get(slot.content.step);
@@ -134,7 +134,7 @@ export class RequestBuilder {
       const holder = this.holderOf(original.template, isReversed ? { ...choice, resource: 0 } : choice);
       chosen.set(name, this.copyOf(original.template, holder, choice) ?? original);
     }
-    for (const source of handoversOf(template, this.service)) {
+    for (const source of mailSourcesOf(template, this.service)) {
       const found = [...this.created.values()].find(
         (each) => each.template === source && each.owner === choice.user,
       );

@@ -2,7 +2,7 @@
 import { groupBy } from "../../../../engine/kernel/collections.ts";
 import { hasEffect, type SeenChange } from "../../../effects/has-effect.ts";
 import { waitUntilListening } from "../../listening.ts";
-import { onlyAsks } from "../http-request.ts";
+import { isReadOnlyPost } from "../http-request.ts";
 import { type Known, type Played, Player } from "./player.ts";
 import { isDeletion, isReady, sourcesOf } from "./sources.ts";
 import type { Template } from "./template.ts";
@@ -75,17 +75,13 @@ export async function seeEffects(
     const { name } = template.step;
     if (!isReady(template, known, service) || (template.isRead && !linked.has(name))) continue;
     // The service may keep its state in memory, so also compare reads before and after the write.
+    const isView = (each: Template): boolean =>
+      (each.isRead || isReadOnlyPost(each.step) || (isSocketQuery(each) && each !== template)) &&
+      !isListener(each.label) &&
+      isReady(each, known, service);
+    const nearestFirst = [...working.slice(at + 1), ...working.slice(0, at).toReversed()];
     const reads =
-      template.isRead || hadEffect(template)
-        ? []
-        : [...working.slice(at + 1), ...working.slice(0, at).toReversed()]
-            .filter(
-              (each) =>
-                (each.isRead || onlyAsks(each.step) || (asksOnSocket(each) && each !== template)) &&
-                !isListener(each.label) &&
-                isReady(each, known, service),
-            )
-            .slice(0, READS_MAX);
+      template.isRead || hadEffect(template) ? [] : nearestFirst.filter(isView).slice(0, READS_MAX);
     const views = new Map<Template, string>();
     for (const read of reads) views.set(read, await viewOf(read));
     if (reads.length > 0) await client.sleep(LATE_MS);
@@ -114,7 +110,7 @@ export async function seeEffects(
 }
 
 /** Whether this is a socket message with no arguments that gets a reply, such as a request for a list. */
-const asksOnSocket = ({ step: { method, body } }: Template): boolean =>
+const isSocketQuery = ({ step: { method, body } }: Template): boolean =>
   isMessage(method) &&
   Object.keys(fieldsOf(body))
     .filter((name) => name !== "auth" && name !== "subscribe")
@@ -129,7 +125,7 @@ function isReadBack(template: Template, accepted: readonly Played[]): boolean {
     JSON.stringify([request.path, request.query, request.body]);
   return (
     !isDeletion(template) &&
-    !onlyAsks(template.step) &&
+    !isReadOnlyPost(template.step) &&
     [...groupBy(reads, (read) => read.template.step.name).values()].some(
       (same) => new Set(same.map(targetOf)).size > 1,
     )

@@ -6,7 +6,7 @@ import { isListener } from "../../sockets/methods.ts";
 import { isMeantToFail, VISITOR } from "../script/script.ts";
 import { Checkpoints } from "./checkpoints.ts";
 import { recordedNumbersOf } from "./inputs.ts";
-import { handoversOf, RequestBuilder } from "./request-builder.ts";
+import { mailSourcesOf, RequestBuilder } from "./request-builder.ts";
 import { firstSetupWrite, isSessionStep, withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder } from "./sources.ts";
 import { type Template, usesMail } from "./template.ts";
@@ -87,7 +87,7 @@ export function createRecordedRequests(
           input: { inOrder: true, ...(until !== undefined && { until }) },
         });
       // Trigger these emails again, since the sign-in has used up their URLs and codes.
-      for (const source of new Set(others.flatMap((each) => handoversOf(each, service))))
+      for (const source of new Set(others.flatMap((each) => mailSourcesOf(each, service))))
         for (const style of [0, 1]) {
           const choice = { ...USUAL_CHOICE, style, values: SETUP_VALUES };
           const request = builder.build(source, choice);

@@ -89,7 +89,7 @@ export const unexpectedIn = ({ template, reply, refusal }: Sent): { readonly une
     ? { unexpected: refusal }
     : {};
 
-const ANSWER_LENGTH_MAX = 300;
+const RESPONSE_LENGTH_MAX = 300;
 const [MAIL_WAIT_MS, MAIL_POLL_MS] = [5000, 50];
 
 export class User {
@@ -290,7 +290,7 @@ export class User {
     const { status, redirect, parts } = reply;
     function bodyText(): string {
       const text = typeof parts.body === "string" ? parts.body : JSON.stringify(parts.body ?? "");
-      return shortened(text.replaceAll(/\s+/g, " "), ANSWER_LENGTH_MAX);
+      return shortened(text.replaceAll(/\s+/g, " "), RESPONSE_LENGTH_MAX);
     }
     if (status === 0) return `no answer (${bodyText()})`;
     if (isRefusal(reply))

@@ -6,7 +6,7 @@ import { says, suggestsSignIn, suggestsSignOut, suggestsSignUp } from "../../req
 import { type HttpRequest, isRead, labelOf } from "../http-request.ts";
 import { valuesOf } from "./inner-values.ts";
 import { isCredentialName, JWT } from "./offers.ts";
-import type { Exchange } from "./select-requests.ts";
+import type { RecordedExchange } from "./select-requests.ts";
 import { EMAIL, PASSWORD, PHONE } from "./stand-ins.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
@@ -17,7 +17,7 @@ export interface Account {
   readonly fields: Map<string, "email" | "name" | "phone" | "password">;
 }
 
-export interface Attributed extends Exchange {
+export interface Attributed extends RecordedExchange {
   /** The sending account, or undefined if nobody signs in. */
   readonly account: Account | undefined;
   /** `creation` means that another account, such as an administrator, signs up the `created` account. */
@@ -33,7 +33,7 @@ const TOKEN_LENGTH_MIN = 16;
 const SESSION = /sess|sid|token|auth|jwt|login|remember/i;
 const LOGIN_VALUES_MAX = 5;
 
-export function attribute(exchanges: readonly Exchange[]): Attributed[] {
+export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] {
   const accounts: Account[] = [];
   const byToken = new Map<string, Account>();
   const signUpLabels = new Set<string>();
@@ -43,7 +43,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
   const credentials = exchanges.map(({ request }) => credentialsIn(request, issued));
   const hasCookies = exchanges.some(({ reply }) => Object.keys(reply?.parts.cookie ?? {}).length > 0);
   // A login may show no new cookie: the service may keep the visitor's session, and Chrome omits cookies from exports.
-  const mayLogIn = (exchange: Exchange): boolean =>
+  const mayLogIn = (exchange: RecordedExchange): boolean =>
     exchange.reply === undefined ||
     givesSession(exchange) ||
     (isLoginForm(exchange.request) &&
@@ -71,7 +71,7 @@ export function attribute(exchanges: readonly Exchange[]): Attributed[] {
       credentials.some((later, then) => {
         if (then <= at || ![...later.values()].includes("password") || !names.some((name) => later.has(name)))
           return false;
-        const other = exchanges[then] as Exchange;
+        const other = exchanges[then] as RecordedExchange;
         return (
           labelOf(other.request) !== label && (suggestsSignIn(labelOf(other.request)) || mayLogIn(other))
         );
@@ -170,7 +170,7 @@ const isAnonymousWork = (request: HttpRequest): boolean =>
   !valuesOf(request).some(({ place }) => place.name === "cookie" || isCredentialName(place.name));
 
 /** Whether the first exchange, or a later one with one of these account names, may give a credential to later requests. */
-function mayLeadToSession(exchanges: readonly Exchange[], names: readonly string[]): boolean {
+function mayLeadToSession(exchanges: readonly RecordedExchange[], names: readonly string[]): boolean {
   const inHeaders = new Set(
     exchanges.flatMap(({ request }) =>
       Object.entries(request.headers).flatMap(([name, value]) =>
@@ -194,7 +194,7 @@ function mayLeadToSession(exchanges: readonly Exchange[], names: readonly string
 }
 
 /** Whether the response contains a new session cookie or a token. */
-function givesSession({ request, reply }: Exchange): boolean {
+function givesSession({ request, reply }: RecordedExchange): boolean {
   const { body, header, cookie } = reply?.parts ?? {};
   const sent = textOf(request.headers["cookie"]);
   const isNew = (value: string): boolean =>
@@ -229,7 +229,7 @@ const isLoginForm = (request: HttpRequest): boolean =>
   valuesOf(request).filter(({ place }) => place.part === "body").length <= LOGIN_VALUES_MAX;
 
 /** Finds the passwords that the service generated: those that appear in a response before any request sends them. */
-function issuedPasswords(exchanges: readonly Exchange[]): Set<string> {
+function issuedPasswords(exchanges: readonly RecordedExchange[]): Set<string> {
   const sent = exchanges.map(({ request }) => valuesOf(request));
   const open = new Set(
     sent.flat().flatMap(({ text, place }) => (PASSWORD.test(place.name) && !isCommon(text) ? text : [])),

@@ -73,17 +73,13 @@ const smallNumber: Rule = {
   fits(use, offer) {
     const { place, request } = use;
     // `product: 7` refers to a product, but `quantity: 7` does not refer to the request's resource.
-    if (!namesResource(place))
-      return (
-        isIdOffer(offer) &&
-        ((offer.step.method === "POST" &&
-          stemOf(offer.step.path.replace(/.*\//, "")) === stemOf(place.name)) ||
-          sharesKind(
-            { ...place, path: [place.name] },
-            { ...request, path: "/", query: {}, body: undefined },
-            offer,
-          ))
-      );
+    if (!namesResource(place)) {
+      if (!isIdOffer(offer)) return false;
+      const { method, path } = offer.step;
+      if (method === "POST" && stemOf(path.replace(/.*\//, "")) === stemOf(place.name)) return true;
+      const withoutRoute = { ...request, path: "/", query: {}, body: undefined };
+      return sharesKind({ ...place, path: [place.name] }, withoutRoute, offer);
+    }
     if (!isIdOffer(offer) && offer.name !== "number") return false;
     return (
       sharesKind(place, request, offer) ||

@@ -24,11 +24,8 @@ export function withCreationsApart(given: readonly Draft[]): Draft[] {
       step: { ...renamed(draft.step, names), name: names.get(draft.step.name) ?? name, isSignIn: true },
     }));
     const [account] = placeholdersIn(creation.step).flatMap((text) => /^user\d+(?=\.)/.exec(text) ?? []);
-    const end =
-      Math.max(
-        at,
-        drafts.findLastIndex(({ step }) => step.account === account),
-      ) + 1;
+    const lastUse = drafts.findLastIndex(({ step }) => step.account === account);
+    const end = Math.max(at, lastUse) + 1;
     const again = { ...withMadeUpAccount(creation.step), name: `${name}again`, isSignIn: false };
     drafts = [
       ...drafts.slice(0, at),

@@ -3,7 +3,7 @@ import { type Fields, fieldsOf, isObject, textOf } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import type { Reply } from "../response-parts.ts";
 import type { RecordedStep } from "./script.ts";
-import type { Exchange } from "./select-requests.ts";
+import type { RecordedExchange } from "./select-requests.ts";
 
 type Expected = Pick<RecordedStep, "answer" | "redirect">;
 
@@ -32,7 +32,7 @@ function signalsOf(body: Fields): [string, unknown][] {
 
 /** @param mayStay whether a field name or path segment is safe to write to the script */
 export function expectedOf(
-  { request, reply }: Exchange,
+  { request, reply }: RecordedExchange,
   isSignIn: boolean,
   mayStay: { readonly field: (name: string) => boolean; readonly segment: (word: string) => boolean },
 ): Expected {

@@ -1,6 +1,6 @@
 /** Finds the values in a recording's requests that were taken from earlier responses. */
 import type { Id } from "../../openapi/json.ts";
-import { type HttpRequest, isRead, onlyAsks, type Place } from "../http-request.ts";
+import { type HttpRequest, isRead, isReadOnlyPost, type Place } from "../http-request.ts";
 import { requestPart } from "../response-parts.ts";
 import type { Attributed } from "./accounts.ts";
 import { chooseOffer } from "./choose-offer.ts";
@@ -76,26 +76,14 @@ export class Linker {
     { request, reply }: Attributed,
     { replaced, chosen }: Readonly<Record<"replaced" | "chosen", ReadonlySet<string>>>,
   ): void {
-    for (const offer of offersOf(
-      step,
-      reply?.parts ?? { sent: request.body, request: requestPart(request) },
-    )) {
+    const parts = reply?.parts ?? { sent: request.body, request: requestPart(request) };
+    const storesNothing = isRead(request) || isReadOnlyPost(request) || NAMES_LATER.test(request.path);
+    for (const offer of offersOf(step, parts)) {
       const text = String(offer.value);
       if (offer.path[0] === "request" && !chosen.has(text)) continue;
-      const isSent = offer.path[0] === "sent";
-      if (
-        isSent &&
-        (isRead(request) ||
-          onlyAsks(request) ||
-          NAMES_LATER.test(request.path) ||
-          !(
-            replaced.has(text) ||
-            KEY_NAME.test(offer.name) ||
-            ID_NAME.test(offer.name) ||
-            namesOwnKind(offer)
-          ))
-      )
-        continue;
+      const isKey = (): boolean =>
+        replaced.has(text) || KEY_NAME.test(offer.name) || ID_NAME.test(offer.name) || namesOwnKind(offer);
+      if (offer.path[0] === "sent" && (storesNothing || !isKey())) continue;
       const isWanted = [text, encodeURIComponent(text), text.replace(SCHEME, "")].some((each) =>
         this.offers.has(each),
       );

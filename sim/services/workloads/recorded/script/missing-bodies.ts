@@ -16,20 +16,10 @@ export function fieldsOfForm(page: string, pagePath: string, path: string): Form
   let isInside = false;
   new Parser({
     onopentag(tag, { action = "", enctype = "", name, type = "", value, accept = "image" }) {
-      if (
-        tag === "form" &&
-        found === undefined &&
-        enctype.startsWith("multipart") &&
-        URL.canParse(action, base)
-      )
-        isInside = new URL(action, base).pathname === path;
-      if (
-        !isInside ||
-        !/^(?:input|textarea)$/.test(tag) ||
-        name === undefined ||
-        /^(?:checkbox|submit)$/.test(type)
-      )
-        return;
+      const isUploadForm = tag === "form" && enctype.startsWith("multipart") && URL.canParse(action, base);
+      if (isUploadForm && found === undefined) isInside = new URL(action, base).pathname === path;
+      const isField = /^(?:input|textarea)$/.test(tag) && !/^(?:checkbox|submit)$/.test(type);
+      if (!isInside || !isField || name === undefined) return;
       const file = /image|png|jpe?g/.test(accept)
         ? "file.png"
         : `file.${/(?:pdf|csv|json)\b/.exec(accept)?.[0] ?? "txt"}`;

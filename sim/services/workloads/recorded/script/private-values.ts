@@ -5,7 +5,7 @@ import { isId } from "../../openapi/json.ts";
 import { valuesOf } from "./inner-values.ts";
 import { scriptText } from "./script-file.ts";
 import type { RecordedStep } from "./script.ts";
-import type { Exchange } from "./select-requests.ts";
+import type { RecordedExchange } from "./select-requests.ts";
 import { EMAIL, GENERIC, PASSWORD, PHONE } from "./stand-ins.ts";
 
 const LENGTH_MIN = 4;
@@ -20,7 +20,7 @@ export class PrivateValues {
   /** Private values that also match as substrings. */
   private readonly texts: string[] = [];
 
-  constructor(exchanges: readonly Exchange[]) {
+  constructor(exchanges: readonly RecordedExchange[]) {
     const [found, passwords] = [new Set<string>(), new Set<string>()];
     const fieldNames = { sent: new Set<string>(), received: new Set<string>() };
     function note(name: string, text: string, isSent: boolean): void {

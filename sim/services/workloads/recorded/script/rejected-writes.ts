@@ -2,20 +2,23 @@
 import { isRead } from "../http-request.ts";
 import { type Account, type Attributed } from "./accounts.ts";
 import { valuesOf } from "./inner-values.ts";
-import type { Exchange } from "./select-requests.ts";
+import type { RecordedExchange } from "./select-requests.ts";
 
 /** Excludes 429, which depends on the recording's pace, and 5xx, which is not behavior to expect. */
-function isRejectedWrite({ request, reply }: Exchange): boolean {
+function isRejectedWrite({ request, reply }: RecordedExchange): boolean {
   const status = reply?.status ?? 0;
   return !isRead(request) && status >= 400 && status < 500 && status !== 429;
 }
 
-export function asRejected(exchange: Exchange, account?: Account): Attributed {
+export function asRejected(exchange: RecordedExchange, account?: Account): Attributed {
   return { ...exchange, account, role: undefined, issued: new Set(), isRejected: true };
 }
 
 /** Merges the rejected writes back among the accepted requests in recorded order, and infers who sent each. */
-export function withRejectedWrites(accepted: readonly Attributed[], all: readonly Exchange[]): Attributed[] {
+export function withRejectedWrites(
+  accepted: readonly Attributed[],
+  all: readonly RecordedExchange[],
+): Attributed[] {
   const byRequest = new Map(accepted.map((each) => [each.request, each]));
   const merged = [...accepted];
   let previous: Attributed | undefined;

@@ -9,7 +9,7 @@ import { decoded, type Decoded, unbatched } from "./decode-request.ts";
 import { fieldsOfForm } from "./missing-bodies.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 
-export interface Exchange {
+export interface RecordedExchange {
   /** The request, with all of its recorded headers. */
   readonly request: HttpRequest;
   readonly reply: Reply | undefined;
@@ -21,12 +21,12 @@ export interface Exchange {
 
 export interface Selection {
   readonly host: string;
-  readonly exchanges: readonly Exchange[];
+  readonly exchanges: readonly RecordedExchange[];
   readonly notes: readonly string[];
 }
 
 interface Host {
-  readonly kept: (Decoded & Pick<Exchange, "session">)[];
+  readonly kept: (Decoded & Pick<RecordedExchange, "session">)[];
   readonly counts: Map<string, number>;
   score: number;
   textLength: number;
@@ -78,11 +78,11 @@ export class Selector {
       host.counts.set(label, count + 1);
       // Score each route only once, since an analytics host gets many requests but on few routes.
       if (count === 0) host.score += recorded.resourceType === "ping" ? 0 : isRead(request) ? 1 : 3;
-      const hasRoom = (host.textLength += response?.text?.length ?? 0) <= TEXT_LENGTH_MAX;
+      const keepsBody = (host.textLength += response?.text?.length ?? 0) <= TEXT_LENGTH_MAX;
       host.kept.push({
         request,
         session: recorded.session,
-        response: response && (hasRoom ? response : { ...response, text: undefined }),
+        response: response && (keepsBody ? response : { ...response, text: undefined }),
       });
     }
   };

@@ -27,7 +27,7 @@ import {
   uniqueName,
   VISITOR,
 } from "./script.ts";
-import type { Exchange, Selection } from "./select-requests.ts";
+import type { RecordedExchange, Selection } from "./select-requests.ts";
 import { PASSWORD } from "./stand-ins.ts";
 import { StepWriter } from "./write-step.ts";
 
@@ -149,7 +149,7 @@ export function toScript(
   };
 }
 
-function isRefused({ request, reply }: Exchange): boolean {
+function isRefused({ request, reply }: RecordedExchange): boolean {
   if (reply === undefined) return false;
   // Keep a read that sets a cookie, since even a 401 may set the cookie that the login needs.
   if (isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0) return false;
@@ -161,14 +161,14 @@ function isRefused({ request, reply }: Exchange): boolean {
 }
 
 /** Whether a rejected login returned a token that a later request uses, such as accepting the terms. */
-function leadsOn({ request, reply }: Exchange, later: readonly Exchange[]): boolean {
+function leadsOn({ request, reply }: RecordedExchange, later: readonly RecordedExchange[]): boolean {
   if (reply === undefined || !valuesOf(request).some(({ place }) => PASSWORD.test(place.name))) return false;
   const tokens = new Set(pendingTokensOf(reply));
   return tokens.size > 0 && later.some((each) => valuesOf(each.request).some(({ text }) => tokens.has(text)));
 }
 
 /** Adds a GET of the page that supplies a form's CSRF token, which is missing if the user copied only the form's request. */
-function withFormPages(exchanges: readonly Exchange[]): Exchange[] {
+function withFormPages(exchanges: readonly RecordedExchange[]): RecordedExchange[] {
   return exchanges.flatMap((exchange, at) => {
     const { request, reply } = exchange;
     const before = exchanges[at - 1]?.request;
