@@ -12,11 +12,12 @@ import type { LinkFinder } from "./find-links.ts";
 import type { NumberLinker } from "./link-numbers.ts";
 import type { Known, Played, Player } from "./player.ts";
 import { hasRecorded, withNamedValues, withOtherValues, withUnlinkedValues } from "./recorded-values.ts";
-import { isDeletion, isSource, sourcesOf } from "./sources.ts";
+import { isDeletion, sourcesOf } from "./sources.ts";
 import {
   ADDED_TOKEN,
   type Content,
   hasKeys,
+  isSource,
   linksOf,
   type Slot,
   type Template,
@@ -106,9 +107,7 @@ export async function learnLinks(
     template === undefined ? 0 : linksOf(template).length;
   const again = steps.filter((step) => {
     const [now, better] = [templates.get(step.name), bestOf(finder, templateOf(step))];
-    return (
-      !step.isSignIn && !isSource(step, user.service) && (refused.has(step) || links(better) > links(now))
-    );
+    return !step.isSignIn && !isSource(step, templates) && (refused.has(step) || links(better) > links(now));
   });
   for (const step of again.toSorted(
     (a, b) => Number(isDeletion(templateOf(a))) - Number(isDeletion(templateOf(b))),

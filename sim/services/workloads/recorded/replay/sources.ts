@@ -1,6 +1,6 @@
 /** Finds the earlier requests that a request template takes its values from. */
 import type { Parts } from "../response-parts.ts";
-import type { Link, RecordedStep } from "../script/script.ts";
+import type { Link } from "../script/script.ts";
 import { locate } from "./inputs.ts";
 import { isToken, linksOf, type Template } from "./template.ts";
 import type { Service } from "./user.ts";
@@ -20,10 +20,6 @@ export function sourcesOf(template: Template, { templates }: Service): Template[
   const names = new Set(linksOf(template).map(({ content }) => content.step));
   return [...templates.values()].filter(({ step }) => names.has(step.name) && !step.isSignIn);
 }
-
-/** Whether any request takes a value from the response to this one. */
-export const isSource = ({ name }: RecordedStep, { templates }: Service): boolean =>
-  [...templates.values()].some((each) => linksOf(each).some(({ content }) => content.step === name));
 
 /** Takes writes that work only once out of the sign-in sequence. The race search restores stored data, so it can repeat them. */
 export function inRecordedOrder(service: Service): Service {

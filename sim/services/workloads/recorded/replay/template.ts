@@ -195,6 +195,10 @@ function converted(value: unknown, as: Link["as"]): unknown {
 export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link })[] =>
   slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
 
+/** Whether any of the templates takes a value from the response to this request. */
+export const isSource = ({ name }: RecordedStep, templates: ReadonlyMap<string, Template>): boolean =>
+  [...templates.values()].some((each) => linksOf(each).some(({ content }) => content.step === name));
+
 /** Whether the request takes a value, such as a URL token or a code, from an email. */
 export const usesMail = (template: Template): boolean =>
   linksOf(template).some(({ content }) => content.path[0] === "mail");

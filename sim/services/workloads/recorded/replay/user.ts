@@ -19,9 +19,8 @@ import { type Link, MAIN_ACCOUNT, type RecordedStep, VISITOR } from "../script/s
 import { PASSWORD } from "../script/stand-ins.ts";
 import { encoded } from "./encode-request.ts";
 import { inputOf, locate, MADE_UP_PASSWORD } from "./inputs.ts";
-import { filled, type Input, isToken, linksOf, type Slot, type Template } from "./template.ts";
+import { filled, type Input, isSource, isToken, linksOf, type Slot, type Template } from "./template.ts";
 import { noteVersions, type Versions, withNewestVersions } from "./versions.ts";
-import { isSource } from "./sources.ts";
 
 /** Facts about the service that all runs share. */
 export interface Service {
@@ -200,7 +199,7 @@ export class User {
     const later = all.slice(all.findIndex((each) => each.step.name === step.name) + 1);
     return (
       (isRead || template.isSetup === true || later.some((each) => this.isLogin(each))) &&
-      (this.state.signedIn.has(step.name) || !isSource(step, this.service))
+      (this.state.signedIn.has(step.name) || !isSource(step, this.service.templates))
     );
   }
 
