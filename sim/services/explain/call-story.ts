@@ -43,7 +43,7 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
     },
   );
   const [best, ...others] = ranked(patterns, relevance);
-  // A weak pattern must not take the place of the calls that the violation is about.
+  // Prefer the calls that the violation names over a pattern that is only weakly suspicious.
   const loss = lossOf(run, violation, mishap, best);
   const isShown = loss === undefined && best !== undefined && (!isLocated || best.weight > 0.5);
   const shown = isShown
@@ -69,7 +69,7 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
   };
 }
 
-/** Drops the repeated reads and the test writes that a generated workload's final check makes to see whether the service works. */
+/** Drops the extra reads and writes that a generated workload's final check makes only to see whether the service still works. */
 function withoutProbes(calls: readonly Call[], { operations }: Violation): readonly Call[] {
   if (operations.every(({ id }) => id === FINAL_ID)) return calls;
   const [asked, probes] = [new Set<string>(), new Set<number | null>()];
@@ -124,7 +124,7 @@ function lossOf(
   return own ?? earlier.find(({ lostAt }) => lostAt.timeUs >= firstUs) ?? earlier.at(-1);
 }
 
-/** Returns only the calls of the violating race attempt. The same run repeats these requests in many other attempts. */
+/** Returns only the calls of the interleaving that failed. The race search repeats the same requests many times within one run. */
 function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[] {
   const fromUs = Math.min(...operations.map(({ callUs }) => callUs));
   const toUs = Math.max(...operations.map(({ returnUs }) => returnUs));
@@ -134,7 +134,7 @@ function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[]
   );
 }
 
-/** Finds the first crash of a machine that had acknowledged one of these writes, since the crash may have lost the write. */
+/** Finds the first crash of a machine that had acknowledged one of the writes in `calls`. That crash may have lost the write. */
 function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): TraceEvent | undefined {
   const writes = calls.filter(({ access }) => access.writes.length > 0);
   return events.find(
@@ -144,7 +144,7 @@ function crashAfter(calls: readonly Call[], events: readonly TraceEvent[]): Trac
   );
 }
 
-/** Adds the crash to the shown events, or instead the fault that started at the same instant. */
+/** Adds the crash to the shown events. If an injected fault started at the same instant, adds that fault instead. */
 function withCrash(
   shown: TraceEvent[],
   crash: TraceEvent | undefined,

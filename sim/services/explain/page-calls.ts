@@ -134,11 +134,11 @@ export function pageStory(replay: Replay, violation: Violation, all: readonly Vi
   };
 }
 
-/** Returns the chosen calls, plus every call that the violation's operations caused. */
+/** Returns the `chosen` calls, plus every call that the violation's operations caused. */
 const callsAround = (calls: readonly Call[], { operations }: Violation, chosen: readonly Call[]): Call[] =>
   calls.filter((call) => chosen.includes(call) || operations.some(({ id }) => id === call.operation));
 
-/** Builds the explanation of an injected fault from the chosen calls, the client's requests, and any crashes or exits during them. */
+/** Explains an injected fault by the calls that it affected, the client's requests, and any crashes or exits during them. */
 function faultStory({ calls, events }: Replay, violation: Violation, chosen: readonly Call[]): CallStory {
   const shown = callsAround(calls, violation, chosen).filter(
     (call) => chosen.includes(call) || (call.from === CLIENTS && call.kind !== "connect"),

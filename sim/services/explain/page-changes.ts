@@ -1,4 +1,7 @@
-/** Describes what each call changed. Reading a database mid-run would alter the run, so only search trials record actual rows. */
+/**
+ * Describes what each database call changed. Only the race and fault searches record actual rows, because reading them alters a
+ * run.
+ */
 import type { Call } from "../../engine/contract/call.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { shortened } from "../../engine/text/shortened.ts";

@@ -5,7 +5,6 @@ import type { PageRace } from "../../campaign/report/page/calls/payload.ts";
 import type { CallStory } from "../../campaign/explain/story-of-calls.ts";
 import { actorOf } from "./patterns.ts";
 
-/** Two conflicting calls from different transactions. */
 type Crossing = readonly [earlier: Call, later: Call];
 
 /** Limits the search for conflicting statements, which takes quadratic time. */

@@ -125,7 +125,7 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
     const isIdempotent =
       /^(?:PUT|DELETE|H?SET|H?DEL|SADD|P?EXPIRE) /i.test(first.kind) ||
       (key !== undefined && key === idempotencyKeyOf(second));
-    // A failure after the first attempt often explains why there was a second.
+    // If the first attempt or a call after it failed, that often explains why the request was repeated.
     const reason = [first, ...index.around(first).after].find(
       (call) => call.id < second.id && hasFailed(call),
     );
@@ -221,7 +221,7 @@ function conditionsOf({ request: { body = "" } }: Call): Map<string, string> {
   return new Map([...pairs].map(([, column = "", value = ""]) => [column, value]));
 }
 
-/** Names the maker of a call: a machine and an operation, or just the machine for background work. */
+/** Names who made a call: a machine and a client operation, or just the machine for background work. */
 export const actorOf = ({ from, operation }: Call): string =>
   operation === null ? from : `${from} (${operation})`;
 

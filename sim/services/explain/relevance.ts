@@ -49,7 +49,7 @@ export class Relevance {
     return this.termsIn(text).filter((term) => /\d/.test(term) && (/\p{L}/u.test(term) || term.length > 4));
   }
 
-  /** Scores the calls. Returns 0 if they share no term with the violation. */
+  /** Returns the relevance score of the calls, which is 0 if they share no term with the violation. */
   of(calls: readonly Call[]): number {
     const all = calls.flatMap((call) => this.shared.get(call) ?? []);
     let sum = 0;

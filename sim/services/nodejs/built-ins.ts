@@ -64,7 +64,7 @@ const SAME: ReadonlySet<string> = new Set(
 /** Programs may import these modules, but calling their functions throws. */
 const UNSIMULATED: ReadonlySet<string> = new Set(["repl", "trace_events", "wasi"]);
 
-/** Advice for the error message when a program uses one of these unsupported modules. */
+/** For some unsupported modules, the advice to give in the error message when a program uses them. */
 const INSTEAD: Readonly<Record<string, string>> = {
   child_process: "make the command a program of its own on another machine, or do its work in this one",
   domain: "catch errors where they happen, and keep what belongs to a request in an AsyncLocalStorage",

@@ -1,12 +1,12 @@
 import { likeOriginals } from "./like-original.ts";
 
-/** A module's properties, split into plain values that can be spread and others that need `defineProperty`. */
+/** A module's properties, split into plain values that object spread can copy and others that need `defineProperty`. */
 interface Template {
   readonly values: object;
   readonly others: Readonly<Record<PropertyKey, PropertyDescriptor>>;
 }
 
-/** Templates are memoized, because building one is much slower than copying it, and each program copies about twenty modules. */
+/** Each module's properties are analyzed only once, because that is slow and each program copies about twenty modules. */
 const templates = new WeakMap<object, Template>();
 
 function templateOf(module: object): Template {

@@ -54,7 +54,7 @@ const objects = new WeakMap<ProgramInstance, GlobalObject>();
 
 export const globalObjectOf = (instance: ProgramInstance): object | undefined => objects.get(instance);
 
-/** Returns an accessor for the real `globalThis` that forwards a bare name to the running program's global object. */
+/** Returns an accessor for the real `globalThis` that forwards one global variable to the running program's global object. */
 function forwarding(name: string): PropertyDescriptor {
   const running = (): GlobalObject | undefined => objects.get(runningInstance() as ProgramInstance);
   return {
@@ -64,7 +64,10 @@ function forwarding(name: string): PropertyDescriptor {
   };
 }
 
-/** The web classes take milliseconds to create, so they are looked up on use instead of being passed to every module. */
+/**
+ * Web classes such as `Response` take milliseconds to create, so they are looked up on use instead of being passed to every
+ * module.
+ */
 export const webClassReplacements: readonly Replacement[] = WEB_CLASSES.map((name) =>
   replaceProperty(real, name, forwarding(name)),
 );

@@ -27,7 +27,7 @@ import { createWebAssembly } from "./web/web-assembly.ts";
 import { createAtomics } from "./workers/atomics.ts";
 import { createChannels } from "./workers/channels.ts";
 
-/** The global objects that have simulated functions, which must be made to look like the originals. */
+/** The global objects whose simulated functions must get the same `name` and `length` as Node's. */
 const NAMESPACES = ["process", "performance", "Date", "Math", "crypto", "Atomics"] as const;
 
 /** @returns the program's module loader and global object, with no module loaded yet */

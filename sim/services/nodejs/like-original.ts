@@ -64,11 +64,11 @@ function createFacade(own: Callable, original: Callable, acceptsNew: boolean): C
     Object.defineProperty(target, key, property);
   }
   if (Symbol.toPrimitive in original) Reflect.set(target, Symbol.toPrimitive, () => own());
-  // This trap calls `own` through built-in functions only. A wrapper would add a frame to each stack trace, and so push a line of
-  // the program out of the ten frames that V8 keeps.
+  // Call the replacement through built-in functions only. A JavaScript wrapper would add a frame to each stack trace, and so push
+  // a line of the program out of the ten frames that V8 keeps.
   const apply = Function.prototype.call.bind(Function.prototype.apply.bind(own));
   const facade = new Proxy(target, { apply });
-  // If the original is its own promisified form, make the replacement its own promisified form too.
+  // If `util.promisify` returns the original function unchanged, make it do the same for the replacement.
   if (Reflect.get(original, promisify.custom) === original) Reflect.set(target, promisify.custom, facade);
   return facade;
 }

@@ -9,7 +9,7 @@ export interface MachineIdentity {
   readonly files: ReadonlyMap<string, string>;
 }
 
-/** The identity that all machines share when the run's plan lacks the `own-identities` rule. */
+/** The identity that all machines share when replaying a plan that was saved before each machine had its own. */
 export const SHARED_IDENTITY: MachineIdentity = { mac: "02:00:00:00:00:01", uptimeMs: 0, files: new Map() };
 
 const UPTIME_MS = { min: 60_000, max: 86_400_000 };

@@ -37,7 +37,7 @@ export interface ProgramInstance {
   readonly parent: ProgramInstance | null;
   /** The main thread of this process. This is the instance itself, unless it is a worker thread. */
   readonly mainThread: ProgramInstance;
-  /** Starts a worker thread or child process. Used by `workers/child.ts`. */
+  /** Starts a worker thread or child process. */
   startChild(options: ChildOptions): ProgramInstance & { readonly end: EndOfProgram; release(): void };
   readonly isOver: boolean;
   readonly watch: Watch;
@@ -51,7 +51,7 @@ export interface ProgramInstance {
   readonly folders: readonly string[];
   readonly commands?: ((line: string) => string | undefined) | undefined;
   readonly onWrite?: WriteListener | undefined;
-  /** False if the run's plan lacks the `idle-sleep` rule. */
+  /** Whether idle polling may be skipped. False when replaying a plan that was saved before the `idle-sleep` rule existed. */
   readonly sleepsWhenIdle: boolean;
   /** The current working folder, against which relative paths are resolved. */
   folder: string;

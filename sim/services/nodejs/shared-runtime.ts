@@ -62,14 +62,14 @@ function failed(report: (instance: StartedInstance) => void, error: unknown): vo
   report(instance);
 }
 
-/** Implements `Tripwire`, the detector of real I/O, but reports no leaks, because simulated programs cannot reach the real world. */
+/** Installs and removes the patches for a run. Its list of leaks stays empty, because simulated programs cannot do real I/O. */
 export function createSharedRuntime(): Tripwire {
   let others: readonly (readonly [event: string, others: readonly Listener[]])[] | null = null;
   const isolation = new Isolation();
   const quiescence = createQuiescence();
   /**
-   * Lets a resumed run skip re-reading all shared objects, which is slow when a search pauses thousands of times. Holds the
-   * replacement change count at the pause, or null once code outside the simulator may have run.
+   * The number of patch installations and removals when the run last paused, or null if outside code may have run since. If it is
+   * unchanged on resuming, the slow scan of all shared objects is skipped.
    */
   let countAtPause: number | null = null;
   return {

@@ -47,7 +47,8 @@ export async function serveBackend(
  * @param snapshot the folder with the server's initial data; undefined if simulations use PGlite
  */
 async function serveInstalled(server: InstalledServer, snapshot: string | undefined): Promise<void> {
-  // Keep the data next to the machine's disk folder, so that disk faults miss it. The server's OS user needs access to the path.
+  // Keep the data outside the machine's disk folder, so that disk faults do not affect it. The server's OS user needs access to
+  // it.
   const machine = dirname(process.cwd());
   for (const each of [dirname(machine), machine]) chmodSync(each, 0o711);
   const data = join(machine, "server");

@@ -16,7 +16,7 @@ import { closeOtherWaysOut } from "./other-ways-out.ts";
 
 export interface ProgramLink {
   send(message: ToSimulator): void;
-  /** Called when the simulator asks this program to perform a client operation. */
+  /** Called when the simulator requests a client operation from this program. */
   onPerform: (message: Extract<ToProgram, { kind: "perform" }>) => void;
   /** Called when random faults end. */
   onCalm: () => void;
@@ -82,7 +82,7 @@ function replaceConnect(
     const host = options.host ?? "localhost";
     if (isPath(options)) return connect.call(this, options, called);
     if (isLoopback(host) && !ports.has(port) && !hasChildren) {
-      // Refuse unknown local ports, which might belong to a real service such as the developer's own database.
+      // Reject unknown local ports, which might belong to a real service such as the developer's own database.
       const error = Object.assign(systemError("ECONNREFUSED", "connect", `${host}:${port}`), {
         address: host,
         port,

@@ -4,7 +4,7 @@ import { answerOf, answerOfError, unknownOutcome } from "../machine-file/service
 import type { ServiceSystem } from "../machine-file/service-system.ts";
 import type { ProgramLink } from "./network.ts";
 
-/** The delay before a failed audit operation is retried. */
+/** The delay before the final read of the system's state (the audit) is retried after a failure. */
 const AGAIN_MS = 50;
 
 /** Performs the client operations that the simulator requests, by calling the functions in `system.operations`. */
@@ -28,7 +28,7 @@ async function perform(
         .then(() => system.operations[f]?.run({ input, key, machine, signal }))
         .then(answerOf)
         .catch(answerOfError);
-      // Only the audit operation is retried, which is safe because it only reads.
+      // Retry only the audit, the final read of the system's state, since repeating a read is safe.
       if (answer.result === "ok" || f !== system.audit || signal.aborted) return answer;
       lastError = `; last error: ${answer.error}`;
       await sleep(AGAIN_MS);

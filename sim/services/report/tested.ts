@@ -10,7 +10,7 @@ import { count, span } from "../../campaign/report/text/units.ts";
 import { type TrialCounts, trialCountsOf, unracedIn } from "../../campaign/trials/trial-tally.ts";
 
 const NAMES_MAX = 8;
-/** This kind of bug is listed only if some runs skip the service's first start. */
+/** A kind of bug that the report mentions only if some runs begin after the service's first start. */
 const FIRST_START = "bugs in the first start";
 
 /** Summarizes each variant of the system across all scenarios. Empty for systems that are not services. */
@@ -91,7 +91,7 @@ function listedCounts<Counts extends TrialCounts>({
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
-/** Collapses the bug kinds that need random faults into one phrase, for users who ran only searches. JSON reports keep the list. */
+/** Summarizes in one phrase the kinds of bugs that need random faults, for users who ran only searches. JSON reports keep the list. */
 function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   const joined = tested.notLookedFor.filter((kind) =>
     BUG_KINDS.some(({ name, checks }) => name === kind && !checks.some(isTrialCheck)),
@@ -219,7 +219,7 @@ export function untestedPairsLine(table: readonly RaceCount[]): string | null {
     : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or give different responses when repeated`;
 }
 
-/** Shortens a request list by dropping only reads, because any write might be the one that a pull request added. */
+/** Shortens a list of requests by dropping only reads, because any write might be the one that a pull request added. */
 function withAllWrites(requests: readonly string[]): string {
   if (requests.length <= NAMES_MAX) return some(requests);
   const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));

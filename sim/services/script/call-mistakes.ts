@@ -1,4 +1,7 @@
-/** Records calls that could never have worked. A fault test expects errors, so it might catch such an error and blame an outage. */
+/**
+ * Records script calls that fail even without faults. A fault test expects errors, so it might mistake such an error for an
+ * outage.
+ */
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import { describeError } from "../../engine/text/describe-error.ts";
 import type { DeadEnds } from "../../engine/world/sockets/dead-ends.ts";
@@ -30,7 +33,7 @@ export class CallMistakes {
   gaps(deadEnds: DeadEnds, machines: readonly ServiceMachine[]): Gap[] {
     const reasons = this.firstError === undefined ? [] : [this.firstError];
     for (const { machine, port } of this.targets.values()) {
-      // A standby may listen only when it takes over, so any machine of the service counts.
+      // A standby may listen only after it takes over, so accept a listener on any machine of the service.
       const service = machines.find(({ name }) => name === machine)?.service;
       const peers = machines.filter((each) => each.service === service).map(({ name }) => name);
       if (![machine, ...peers].some((name) => deadEnds.listeningOn(name).some((at) => at.port === port)))

@@ -32,7 +32,7 @@ export class ExportOperations {
   private readonly errors = new Map<string, string | null>();
   /** For each export and machine, a description of the programming error that it threw, or null once a call has returned. */
   private readonly bugs = new Map<string, string | null>();
-  /** The current run's operations by key. For a lock, these are only the acquisitions that have not failed or been released. */
+  /** The current run's operations by key. For the lock model, only the acquisitions that have not failed or been released. */
   private readonly earlier = new Map<string, Set<ExportOperation>>();
   private hasConflict = false;
 
@@ -69,7 +69,7 @@ export class ExportOperations {
     return operation;
   }
 
-  /** Whether an earlier operation on the same key restricts the result of this one, so that the model can reject it. */
+  /** Whether an earlier operation on the same key restricts this one's result. Without such a pair the model has nothing to check. */
   private conflicts(operation: ExportOperation, kind: string): boolean {
     const earlier = memoized(this.earlier, operation.key, () => new Set());
     const others = [...earlier];
@@ -101,7 +101,10 @@ export class ExportOperations {
     return this.succeeded.size > 0;
   }
 
-  /** @param hasOtherSuccess whether an HTTP request or a machine file operation has succeeded, or the final audit is required to */
+  /**
+   * Lists what the calls left untested.
+   * @param hasOtherSuccess whether an HTTP request or a machine file operation has succeeded, or the final audit must succeed
+   */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const { model, succeeded, errors } = this;
     const gaps: Gap[] = [...errors]

@@ -44,7 +44,7 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
   const { base, simulation, loop, faults, traffic } = context;
   const { kernel, plan } = simulation;
 
-  /** Starts a fault for each direction of the link. Returns undefined if the options have no `matching` pattern. */
+  /** Starts a fault for each direction between two machines. Returns undefined if the options have no `matching` pattern. */
   function select(
     verb: "hold" | "delay" | "drop",
     [a, b, options]: [string, string, MessageOptions | undefined],

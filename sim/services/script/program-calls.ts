@@ -55,7 +55,7 @@ export class ProgramCalls {
     scenarioFaults.at(tracked, "before", message?.fail === undefined ? message : { ...message, fail });
   };
 
-  /** Records each call's outcome and source line. This waits until the end, because a response may correct the source line. */
+  /** Records each call's outcome and source line. Call it at the end of the run, because a response may correct the source line. */
   finish(): void {
     for (const [call, tracked] of this.tracked) {
       tracked.end = this.endOf(call);

@@ -54,7 +54,8 @@ export class ProgramTraffic {
       const text = bytesText(bytes);
       this.noteMessage(from, to, text);
       this.offer(from, to, bytes, message);
-      // Only a script's own `aimed` faults may target datagrams. Faults saved from scenarios choose among the other steps.
+      // Offer the datagram as a fault target only if the script has asked for such faults. Saved scenarios never target
+      // datagrams.
       if (run.faults.hasAimed) moments.note(from, "sends", gistOf(text) || "bytes", message);
     };
   }

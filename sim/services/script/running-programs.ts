@@ -64,7 +64,8 @@ export class RunningPrograms {
 
   /** Whether an inline system's program is still in its top-level `await`. That may never end, so there is a time limit. */
   isStarting(name: string): boolean {
-    // A server shipped with the simulator is ready when its port is open. Its top-level `await` lasts until it shuts down.
+    // A server shipped with the simulator is ready once its port is open, because its top-level `await` lasts until it shuts
+    // down.
     if (this.deployment.machines.some((each) => each.name === name && each.port !== null)) return false;
     const { kernel, world } = this.simulation();
     const isRecent = kernel.nowUs - world.machine(name).bootedAtUs < STARTING_US_MAX;

@@ -29,7 +29,7 @@ export class ScriptClients {
   readonly keys = new Set<string>();
   /** All of the script's calls, keyed by operation id. */
   readonly trackedCalls = new Map<string, TrackedCall>();
-  /** A client has one open call at a time, so concurrent calls get different clients. */
+  /** The simulated clients. Each has one open call at a time, so concurrent calls get different clients. */
   private readonly sessions: { readonly id: string; callCount: number; isBusy: boolean }[] = [];
   /** The `perform` function of each call that has one, keyed by operation id. */
   readonly performers = new Map<string, ClientCall["perform"]>();
@@ -55,7 +55,7 @@ export class ScriptClients {
     });
   }
 
-  /** Replaces `host.through`, which reaches only the first service's running machines. @param id the id of the operation to send */
+  /** Returns the node that performs the operation `id`. Unlike `host.through`, it reaches any machine, even one that is down. */
   through(host: ServiceHost, machine: string, id: string): SystemNode | null {
     const client = host.clientInstance();
     if (client === undefined) return null;

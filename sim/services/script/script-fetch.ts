@@ -113,7 +113,8 @@ class Exchange {
         isJudged: false,
       };
       clients.send(this.run.simulation.clients, call, ({ error }) => {
-        // This has an effect only if the machine `clients` went down before `relay` could report a result.
+        // Report the failure if the `clients` machine went down before the request ended. Otherwise the script already has its
+        // result.
         if (error !== null)
           this.tellScript(() => this.fail(new TypeError("fetch failed", { cause: new Error(error) })));
       });

@@ -17,9 +17,9 @@ export interface ScriptTurns extends Runtime {
 
 export function createScriptTurns(programs: Runtime): ScriptTurns {
   const script = { tripwire: createTripwire(() => null), quiescence: createQuiescence() };
-  /** Removes the script's virtual-time guards. Null while the script is not running. */
+  /** Removes the guards that redirect the script's globals to virtual time. Null while the script is not running. */
   let removeGuards: (() => void) | null = null;
-  /** Restores normal imports. Set from when the script first runs until the simulation pauses. */
+  /** Stops guarding the modules that the script imports. Set from when the script first runs until the simulation pauses. */
   let restoreImports: (() => void) | null = null;
 
   function endTurn(): void {

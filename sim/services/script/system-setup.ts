@@ -162,7 +162,7 @@ function scriptPlan(drawn: Plan): Plan {
     clients: [],
     operations: [],
     phases: { healMs: DURATION_MS_MAX, settleMs: DURATION_MS_MAX, endMs: DURATION_MS_MAX },
-    // Drop this rule, because the script driver waits for startup itself.
+    // Drop the rule that delays operations until the programs have started, because the script driver waits for that itself.
     rules: drawn.rules?.filter((rule) => rule !== "await-startup"),
   };
 }

@@ -51,7 +51,7 @@ export interface PreparedSystem {
   readonly operations: ExportOperations;
 }
 
-/** A placeholder for a phase end that is not known yet. It is small enough for a Node.js timer. */
+/** A placeholder for the end time of a phase while that is not known yet. It is small enough for a Node.js timer. */
 const LATER_MS = 2_000_000_000;
 /** Extra time for a database server, which opens its port before it has replayed its log, and rejects clients until then. */
 const WARM_UP_MS = 1000;
@@ -192,12 +192,12 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     if (host === undefined || tap === undefined || request.faults === undefined) return undefined;
     const calls = new ProgramCalls(run, this.prepared.system.definition, host, this.clients.trackedCalls);
     tap.listen(calls.listener);
-    // Finding source lines is slow, so only the fault sweep's initial fault-free run does it.
+    // Finding source lines is slow, so do it only in the fault-free run that precedes a sweep over all single faults.
     if (request.isSweep === true && request.faults.length === 0) tap.traceSources(true);
     return calls;
   }
 
-  /** Hides unchecked calls from built-in invariants. The user's invariants may need the final audit, so they run only after it. */
+  /** Hides the calls that no model covers from built-in invariants. The user's invariants run only after the final audit. */
   adaptInvariant(invariant: Invariant): Invariant {
     const { invariants = [], definition } = this.prepared.system;
     const isOwn =
@@ -295,7 +295,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     this.isAudited = true;
   }
 
-  /** Adds the operations and progress data that invariants expect, since a scenario's run record has them. */
+  /** Adds the script's operations and their progress to the run record, where invariants expect to find them. */
   private completed(record: RunRecord): RunRecord {
     const { clients } = this.simulation as Simulation;
     const plan: Plan = { ...record.plan, operations: clients.added().map(({ operation }) => operation) };

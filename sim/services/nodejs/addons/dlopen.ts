@@ -14,13 +14,13 @@ import { noteInput } from "../files/inputs.ts";
 import { addonForHost } from "../host/binaries.ts";
 import { hostPath } from "../host/paths.ts";
 
-/** An addon that links to any of these functions does real I/O, as databases, network clients and file watchers do. */
+/** A native addon that imports any of these C functions does real I/O, as databases, network clients and file watchers do. */
 const INPUT_OUTPUT =
   `fsync fdatasync getaddrinfo setsockopt inotify_add_watch FSEventStreamCreate forkpty execvp posix_spawn
   uv_poll_start uv_timer_start uv_tcp_init uv_udp_init uv_spawn`.split(/\s+/);
 const RANDOMNESS = ["getrandom", "getentropy", "arc4random_buf", "RAND_bytes", "uv_random", "/dev/urandom"];
 
-/** The first I/O function and the first source of randomness that an addon links to, if any. */
+/** The first I/O function and the first source of randomness among the C functions that an addon imports, if any. */
 interface AddonImports {
   readonly inputOutput: string | undefined;
   readonly randomness: string | undefined;
@@ -28,7 +28,7 @@ interface AddonImports {
 
 interface Addon {
   readonly exports: unknown;
-  /** Null until the addon is first called. */
+  /** The C functions that the addon imports. Null until the addon is first called. */
   imports: AddonImports | null;
 }
 
@@ -61,7 +61,7 @@ function load(file: string, flags: readonly number[]): Addon {
   return addon;
 }
 
-/** Returns what the addon links to, and warns about real randomness. The warning goes to the real stderr, outside the simulation. */
+/** Returns the addon's notable C imports, and prints a warning to the real stderr if it can draw real randomness. */
 function inspect(file: string, name: string): AddonImports {
   const imports = importsOf(file);
   if (imports.randomness !== undefined && imports.inputOutput === undefined) {
@@ -107,7 +107,7 @@ export function createDlopen(instance: ProgramInstance) {
 }
 
 /**
- * Detects I/O and randomness in an addon from the system functions that it links to. Their names are C strings in both ELF and
+ * Detects I/O and randomness in an addon from the system functions that it imports. Their names are C strings in both ELF and
  * Mach-O files. This is not a sandbox: it misses raw system calls, and calls made by the addon's own libraries.
  */
 function importsOf(file: string): AddonImports {

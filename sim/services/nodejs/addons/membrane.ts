@@ -1,4 +1,7 @@
-/** Copies an addon's exports for one program. Every copied function, class and method calls the addon through a `Gate` function. */
+/**
+ * Copies an addon's exports for one program. Every copied function, class and method calls the addon through an interceptor
+ * (`Gate`).
+ */
 import type { Native } from "./native-call.ts";
 
 export type Gate = (name: string, call: Native, args: readonly unknown[]) => unknown;

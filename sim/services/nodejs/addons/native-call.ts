@@ -37,7 +37,7 @@ function callWithCallback(
   at: number,
 ): unknown {
   const callback = args[at] as Native;
-  /** Non-null while the addon's asynchronous result is pending. */
+  /** Postpones a call of the program's callback. Set only while the addon's asynchronous result is pending. */
   let defer: ((notify: () => void) => void) | null = null;
   let wasCalled = false;
   function onResult(this: unknown, ...results: unknown[]): unknown {

@@ -1,10 +1,10 @@
-/** Memoizes password-hashing addons. A memoized result is delivered in the same way as one from the addon's thread. */
+/** Memoizes password-hashing addons. A memoized result is delivered with the same timing as one that the addon has computed. */
 import { isPromise } from "node:util/types";
 import { areHashesWatched, noteHash } from "../work/hash-watch.ts";
 import { memo, memoKey, type MemoValue } from "../work/memo.ts";
 import type { Native } from "./native-call.ts";
 
-/** The pure functions of each package. The hash functions of `@node-rs` are omitted because they generate their own salt. */
+/** The deterministic functions of each package. The hash functions of `@node-rs` are omitted because they generate their own salt. */
 const PURE: readonly (readonly [file: RegExp, members: readonly string[]])[] = [
   [/^bcrypt\//, ["encrypt", "encrypt_sync", "compare", "compare_sync"]],
   [/^argon2\//, ["hash"]],

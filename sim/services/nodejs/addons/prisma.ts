@@ -35,7 +35,7 @@ type Require = (file: string) => unknown;
 
 interface Adapter {
   readonly name: string;
-  /** The first Prisma version that has both this adapter and the WebAssembly engine. */
+  /** The first Prisma version that has both this driver adapter and the WebAssembly engine. */
   readonly since: string;
   /** @param file the adapter package's main module */
   readonly create: (require: Require, file: string, url: URL) => object;
@@ -120,7 +120,7 @@ export function isOfVersion(folder: string, version: string): boolean {
   return own?.split(".", 2).join() === version.split(".", 2).join();
 }
 
-/** Returns the packages that this Prisma version needs in order to be simulated, or undefined if it is unsupported. */
+/** Returns the npm packages that a Prisma version needs in order to be simulated, or undefined if it is unsupported. */
 export function packagesForPrisma(
   provider: string,
   version: string,
@@ -130,7 +130,7 @@ export function packagesForPrisma(
   return { adapter: name, packages: [`${name}@${version}`, ...(isBefore(version, "6.6.0") ? ["pg"] : [])] };
 }
 
-/** Tells the user what to install or change so that this Prisma version can be simulated. */
+/** Tells the user what to install or change so that their Prisma version can be simulated. */
 export function adviceOnPrisma(provider: string, version: string): string {
   const { packages } = packagesForPrisma(provider, version) ?? {};
   if (packages !== undefined)

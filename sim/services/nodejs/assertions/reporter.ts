@@ -1,4 +1,4 @@
-/** Records the assertions and facts of one process or thread in its machine's journal, without affecting the simulation. */
+/** Records the results of a process's `cache-sim/assert` calls in its machine's journal, without affecting the simulation. */
 import { inspect, types } from "node:util";
 import type { Assertion, AssertionKind, Callee } from "../../../engine/contract/program-reports.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -41,7 +41,7 @@ export class Reporter implements ReportSink {
     }
   }
 
-  /** Only the first report of each status counts, so an assertion in a hot loop stays cheap. */
+  /** Records an assertion's result. Repeats of the same result are ignored, so an assertion in a hot loop stays cheap. */
   report(
     kind: AssertionKind,
     message: string,

@@ -20,7 +20,6 @@ export interface Receiver {
 const BROADCAST = "255.255.255.255";
 const FREE_PORTS = { first: 49_152, count: 16_384 };
 
-/** Whether the address is a multicast address. */
 export const isGroup = (address: string): boolean =>
   isIP(address) > 0 && /^(?:22[4-9]|23\d)\.|^ff/i.test(address);
 

@@ -43,7 +43,7 @@ function lookup(instance: ProgramInstance, host: string, ...rest: readonly unkno
   });
 }
 
-/** Looks up a host name, and keeps the program alive until the callback has run. */
+/** Looks up a host name in the simulated network, and keeps the program from exiting until the callback has run. */
 function ask(instance: ProgramInstance, host: string, callback: Parameters<SocketsPort["lookup"]>[1]): void {
   const context = new AsyncResource("GETADDRINFOREQWRAP");
   instance.hold(1, "GetAddrInfoReqWrap");
@@ -131,7 +131,7 @@ export function createDns(instance: ProgramInstance): typeof dns {
   return module;
 }
 
-/** Makes `util.promisify(work)` return `later`. */
+/** Makes `util.promisify` of the first argument return the second. */
 function withPromise<T extends object>(work: T, later: object): T {
   return Object.defineProperty(work, promisify.custom, { value: later });
 }

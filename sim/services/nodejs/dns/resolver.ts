@@ -23,7 +23,7 @@ interface Question {
 
 type Server = readonly [family: number, address: string, port: number];
 
-/** The names of all native query methods, except the reverse lookup `getHostByAddr`. */
+/** The names of the query methods of Node's native DNS handle, except the reverse lookup `getHostByAddr`. */
 const QUESTIONS =
   "queryA queryAaaa queryAny queryCaa queryCname queryMx queryNaptr queryNs queryPtr querySoa querySrv queryTlsa queryTxt";
 const TTL_S = 30;

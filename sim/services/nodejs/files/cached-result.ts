@@ -19,7 +19,7 @@ import {
 interface Entry {
   readonly id: string;
   readonly inputs: Inputs;
-  /** Stored with the result so that reports redact the same secrets whether the result is reused or recomputed. */
+  /** The files and secrets that the computation saw, so that reports redact the same secrets when the result is reused. */
   readonly readFiles: ReadonlySet<string>;
   readonly givenSecrets: ReadonlySet<string>;
   readonly secrets: ReadonlySet<string>;
@@ -27,7 +27,7 @@ interface Entry {
 }
 
 export interface ResultOptions<T> {
-  /** Objects that a stored result may refer to. The caller must recreate them in the same order for each call. */
+  /** Live objects that a stored result may refer to but that are not stored. Every call must pass them in the same order. */
   readonly shared?: readonly object[] | undefined;
   /** False if the computation runs no program, so that the result depends only on the key and the files it reads. */
   readonly readsFiles?: boolean;

@@ -42,7 +42,7 @@ const isFlushOption = (value: unknown): boolean =>
   typeof (Object(value) as { flush?: unknown }).flush === "boolean" &&
   Object.keys(value as object).length === 1;
 
-/** Recognizes common, valid argument lists, which need no validation by Node. */
+/** Recognizes common, valid argument lists of `fs` functions, for which the slow validation by Node can be skipped. */
 function isUsual(name: string, [place, first, ...rest]: readonly unknown[]): boolean {
   if (!isPlace(name, place)) return false;
   const isText = first === undefined || first === "utf8" || first === "utf-8";
@@ -77,7 +77,7 @@ function harmless(name: string, args: readonly unknown[]): unknown[] {
 /** @throws the error that Node throws if the arguments are invalid */
 export function checkArguments(name: string, args: readonly unknown[]): void {
   if (isUsual(name, args)) return;
-  // This one looks for the file before the length.
+  // `truncate` opens the file before it validates the length, so let `ftruncate` validate the length instead.
   const isLate = name === "truncate" && isPlace(name, args[0]);
   try {
     if (isLate) real["ftruncateSync"]?.(NO_FILE, ...args.slice(1));

@@ -37,7 +37,7 @@ export function createCopying(
   walk: TreeWalk,
   names: Pick<ReturnType<typeof createNameFunctions>, "copyFile" | "mkdir" | "unlink">,
 ) {
-  /** Yields each result of the filter, so that the caller can await it if needed and pass it back as a boolean. */
+  /** Copies a file or folder. Yields each result of the `filter` option, which the caller awaits if needed and passes back. */
   function* copy(source: string, target: string, options: CopyOptions): Generator<unknown, void, boolean> {
     const { recursive = false, force = true, filter, mode } = options;
     if (filter !== undefined && !(yield filter(source, target))) return;

@@ -108,7 +108,7 @@ export class FileHandle extends EventEmitter {
     return { fd: this.fd, fs: { ...this.parts.callbacks, close } };
   }
 
-  /** Registers a stream to be ended when the handle closes, because the next opened file reuses the descriptor. */
+  /** Registers a stream to be ended when the handle closes. Otherwise it could use the descriptor after another file has taken it. */
   adopt(stream: Readable | Writable): void {
     this.streams.add(stream);
   }
@@ -127,7 +127,7 @@ export class FileHandle extends EventEmitter {
   }
 }
 
-/** Defaults the offset to 0 if a length follows it. */
+/** In the arguments `offset, length, position`, replaces a missing offset with 0 if a length follows it. */
 const rangeOf = ([offset, ...rest]: readonly unknown[]): readonly unknown[] =>
   rest.length > 0 ? [offset ?? 0, ...rest] : [offset];
 

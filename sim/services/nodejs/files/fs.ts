@@ -117,8 +117,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
 
   /** Asynchronous fsync. The callback runs in a separate simulator event, when the disk has finished. */
   const sync: Ask = ([fd], callback) => {
-    // The process may be blocked on this thread, as when a logger waits for its worker to close a file. Do not wait for the disk
-    // then.
+    // If another thread is blocked waiting for this one, as a logger is while its worker closes a file, do not wait for the disk.
     if (isProcessBlocked(instance)) {
       inTurn("fsync")([fd], callback);
       return;

@@ -1,4 +1,4 @@
-/** Overrides the initial contents of some files on a simulated machine. See `files` in `ServiceProgram`. */
+/** Implements the machine file option `files`, which overrides the initial contents of some files on a simulated machine. */
 import { basename, dirname } from "node:path/posix";
 import { Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";

@@ -12,19 +12,19 @@ import { memoized } from "../../../engine/kernel/collections.ts";
 import { hostPath, realPath } from "../host/paths.ts";
 import { isSpelledExactly } from "../host/spelling.ts";
 
-/** Maps each file lookup, written as "KIND PATH", to a fingerprint of its result. */
+/** Maps each file system access, written as "KIND PATH" such as "stat /app/a.js", to a fingerprint of its result. */
 export type Inputs = ReadonlyMap<string, string>;
 
 /** The project's own files that programs have read or loaded in this thread. They may hold secrets. */
 export const readFiles = new Set<string>();
 
 const seen = new Map<string, string>();
-/** The memoized results of file lookups since the last call to `lookAgain`. */
+/** The current fingerprint of each file access, memoized until the next call to `lookAgain`. */
 const recent = new Map<string, string>();
 /** One map per running `withOwnInputs` call, which collects the lookups made during that call. */
 const watchers = new Set<Map<string, string>>();
 
-/** Marks an input that changed between two lookups. No real fingerprint equals this value. */
+/** The fingerprint for a file that changed between two reads. It equals no real fingerprint. */
 const CHANGED = "changed meanwhile";
 const UNKNOWN = "process ";
 
@@ -61,7 +61,7 @@ const REAL: Look<string> = { at: realPath, textOf: (path) => path };
 const PROCESS: Look<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
 const LOOKS = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
 
-/** A lookup that reads a byte range. It is recorded as `part:OFFSET:LENGTH`. */
+/** Reads a byte range of a file. The access is recorded as `part:OFFSET:LENGTH`. */
 const partLook = (offset: number, length: number): Look<Buffer> => ({
   at(path) {
     const [fd, bytes] = [openSync(hostPath(path), "r"), Buffer.alloc(length)];
@@ -108,8 +108,8 @@ export function noteInput(path: string): void {
 }
 
 /**
- * Marks the results computed from now on as valid only in this process. Call it after untracked reads, such as those of a real
- * child process, or after an error that may be a temporary problem of the host.
+ * Marks the results computed from now on as unfit for reuse by other processes. Call it after untracked file reads, such as those
+ * of a real child process, or after an error that may be a temporary problem of the host.
  */
 export function noteUnknownInput(): void {
   note(UNKNOWN, shownBy(UNKNOWN));
@@ -131,7 +131,7 @@ function shownBy(input: string): string {
 
 export const inputsSoFar = (): Inputs => seen;
 
-/** Runs `work` and also returns the inputs that it read. `work` must not rely on files that the thread read earlier. */
+/** Runs `work` and also returns the files that it read. `work` must not rely on files that the thread read earlier. */
 export async function withOwnInputs<T>(work: () => Promise<T>): Promise<readonly [T, Inputs]> {
   const notes = new Map<string, string>();
   watchers.add(notes);
@@ -150,19 +150,19 @@ export function areUnchanged(inputs: Inputs): boolean {
   return true;
 }
 
-/** Returns the paths of the inputs that have changed. An input from `noteUnknownInput` has an empty path. */
+/** Returns the paths of the recorded files that have changed. An entry from `noteUnknownInput` has an empty path. */
 export const changedPaths = (inputs: Inputs): string[] =>
   [...inputs].flatMap(([input, shown]) => (shownNow(input) === shown ? [] : pathOf(input)));
 
-/** Returns the same inputs with their current fingerprints. */
+/** Returns the same file accesses with their current fingerprints. */
 export const asNow = (inputs: Inputs): Inputs =>
   new Map([...inputs.keys()].map((input) => [input, shownNow(input)]));
 
-/** Removes the inputs that depend on the contents or sizes of `files`. */
+/** Removes the recorded file accesses that depend on the contents or sizes of `files`. */
 export const withoutContentsOf = (files: ReadonlySet<string>, inputs: Inputs): Inputs =>
   new Map([...inputs].filter(([input]) => input.startsWith("real ") || !files.has(pathOf(input))));
 
-/** Forgets the memoized file checks, which the results for one system under test share. Call this before loading another system. */
+/** Forgets the memoized file fingerprints, so that files are read again. Call this before loading another system under test. */
 export function lookAgain(): void {
   recent.clear();
 }
@@ -171,7 +171,7 @@ export function forgetInputs(): void {
   for (const notes of [readFiles, seen, recent]) notes.clear();
 }
 
-/** Records the inputs of a reused result as if this thread had read them. */
+/** Records the file accesses of a reused result as if this thread had made them. */
 export function adoptInputs(inputs: Inputs): void {
   for (const [input, shown] of inputs) note(input, shown);
 }

@@ -42,7 +42,7 @@ export function createNameFunctions(instance: ProgramInstance, walk: TreeWalk) {
     entry: folder.isOpen ? GONE : null,
   });
 
-  /** Copies the host's entries into an overlay folder that is being renamed, because it can look them up only under its old path. */
+  /** Copies the host's entries into a folder that is being renamed, because they can be looked up only under its old path. */
   function closed(entry: Entry, path: string): Entry {
     if (!(entry instanceof Folder) || !entry.isOpen) return entry;
     const copy = new Folder(false, entry.attributes);

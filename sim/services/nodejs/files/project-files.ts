@@ -24,8 +24,8 @@ import { hostPath, isWindows, realPath, simulatedPath } from "../host/paths.ts";
 export const PROJECT_AGE_MS = 365 * 86_400_000;
 
 /**
- * Loading a file hashes all of it, which takes half a second for the executable of Node.js. So the first few small reads of a large
- * file, as of its header or its index, fetch only their own bytes.
+ * Loading a file hashes all of it, which takes half a second for the Node.js executable. So the first few small reads of a large
+ * file, such as reads of its header, fetch only the requested bytes.
  */
 const PARTIAL_READS = { fileBytesMin: 1_048_576, bytesMax: 131_072, countMax: 16 };
 

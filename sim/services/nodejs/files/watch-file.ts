@@ -21,7 +21,7 @@ interface PollOptions {
 const INTERVAL_MS = 5007;
 const COMPARED = ["ino", "size", "mode", "mtimeMs"] as const;
 
-/** Lets polling watchers sleep until their file may have changed. */
+/** Lets `watchFile` watchers stop polling until their file may have changed. */
 class Sleepers {
   private readonly byEntry = new Map<Entry | null, Set<() => void>>();
 
@@ -46,7 +46,7 @@ class Sleepers {
 
 interface Polled {
   readonly find: () => Entry | null;
-  /** Null if the watcher must poll at every interval instead of sleeping. */
+  /** The registry in which an idle watcher waits for a change. Null if the watcher must poll at every interval. */
   readonly sleepers: Sleepers | null;
 }
 
@@ -87,7 +87,7 @@ class StatWatcher extends EventEmitter {
     const wait = (): void => {
       const sinceMs = instance.watch.now().monoMs;
       const entry = find();
-      // Keep polling if a listener has changed the file again.
+      // Keep polling on a timer if a listener has changed the file again.
       if (sleepers === null || !isAsLast(look(entry))) return pollAt(sinceMs + intervalMs);
       this.#cancel = sleepers.add(entry, () => {
         const skippedCount = Math.floor((timers.now().monoMs - sinceMs) / intervalMs);

@@ -9,7 +9,7 @@ import { commandFolder, hostPath, isWindows } from "./paths.ts";
 const checkouts = new Map<string, boolean>();
 const convertedByFolder = new Map<string, ReadonlySet<string>>();
 
-/** Asks git, because some files, such as sample emails, are committed with CRLF. Skips git if the checkout uses LF. */
+/** Queries git, because some files, such as sample emails, are committed with CRLF. Skips git if the checkout uses LF. */
 export function isConvertedByGit(file: string): boolean {
   if (file.includes("/node_modules/") || !memoized(checkouts, commandFolder(), mayConvert)) return false;
   const folder = dirname(file);
@@ -23,7 +23,7 @@ function mayConvert(): boolean {
   return isWindows || (existsSync(manifest) && readFileSync(manifest, "utf8").includes("\r\n"));
 }
 
-/** https://git-scm.com/docs/git-ls-files#Documentation/git-ls-files.txt---eol */
+/** Lists the folder's files that have LF in git's index but CRLF on disk. See https://git-scm.com/docs/git-ls-files, `--eol`. */
 function convertedIn(folder: string): ReadonlySet<string> {
   const args = ["ls-files", "--eol", "-z", "--", ":(glob)*"];
   const { stdout } = spawnSync("git", args, { cwd: hostPath(folder), encoding: "utf8", maxBuffer: Infinity });

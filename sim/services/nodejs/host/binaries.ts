@@ -1,4 +1,4 @@
-/** Simulated machines report Linux x86-64, so packages request that native addon. This module finds the host's build instead. */
+/** Simulated machines report Linux x86-64, so packages request native addons for that platform. This module finds the host's build. */
 import { basename, dirname, join } from "node:path/posix";
 import { inputExists, listInput } from "../files/inputs.ts";
 

@@ -9,7 +9,7 @@ type ErrorMap = Map<number, [code: string, text: string]>;
 const NUMBERS: Readonly<Record<string, number | undefined>> = osConstants.errno;
 const ofHost: ErrorMap = getSystemErrorMap();
 
-/** The host's error numbers are kept unless Linux uses the same number, because Node raises some errors itself. */
+/** Maps error numbers to codes. The host's numbers are kept unless Linux uses the same one, because Node raises some errors itself. */
 export const SYSTEM_ERRORS: ErrorMap = new Map(ofHost);
 for (const entry of ofHost.values()) {
   const number = NUMBERS[entry[0]];

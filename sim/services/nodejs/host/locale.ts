@@ -22,14 +22,14 @@ const replaceLocale = (owner: object, name: string, at = 0): Replacement =>
 const CLASSES =
   "Collator DisplayNames DurationFormat ListFormat NumberFormat PluralRules RelativeTimeFormat Segmenter";
 
-/** Checks the environment variables that ICU uses on Linux, because calling ICU would load its data. */
+/** Whether the host's default locale is English. Reads environment variables, because calling `Intl` would load its data. */
 function isSureToBeEnglish(): boolean {
   const { LC_ALL, LC_MESSAGES, LANG } = process.env;
   const name = LC_ALL ?? LC_MESSAGES ?? LANG ?? "C";
   return process.platform === "linux" && /^(?:C|POSIX|en_US)(?:\.|$)/.test(name);
 }
 
-/** The date functions are replaced separately, in `time/local-time.ts`. */
+/** Patches that default the locale to `en-US`. Those for dates are in `time/local-time.ts`. */
 export const localeReplacements: readonly Replacement[] = isSureToBeEnglish()
   ? []
   : [

@@ -16,7 +16,7 @@ const hostFolder = process.cwd.bind(process);
 
 export const simulatedPath = (path: string): string => (isWindows ? fromWindows(path, hostFolder()) : path);
 
-/** Returns the simulator's real working folder, even while a simulated program is running. */
+/** Returns the simulator's real working folder, even while `process.cwd` is replaced for a simulated program. */
 export const commandFolder = (): string => simulatedPath(hostFolder());
 
 /** Converts a simulated path, or a result of `portablePath`, into a path that the host can open. */
@@ -42,7 +42,7 @@ export const isInside = (folder: string, path: string): boolean =>
 export function realPath(path: string): string {
   const real = simulatedPath(realpathSync.native(hostPath(path)));
   if (!isWindows) return real;
-  // Keep the working folder's spelling. Windows reports it as typed, which may differ in case, short names or substituted drive.
+  // Keep the working folder's path as typed. Its real path on Windows may differ in case, short names or drive letter.
   const home = simulatedPath(realpathSync.native(hostFolder()));
   return isInside(home, real) ? posix.join(commandFolder(), posix.relative(home, real)) : real;
 }

@@ -1,7 +1,7 @@
 /** Records the original properties of the built-in objects that all programs share, so that patches can be detected. */
 import { SHARED, type Shared } from "./shared-objects.ts";
 
-/** One property of one shared object. Each property has a single `Slot` object, so slots can be kept in sets. */
+/** One property of one shared built-in object. There is a single `Slot` object for each property, so they can be kept in sets. */
 export interface Slot {
   readonly owner: Shared;
   readonly key: PropertyKey;
@@ -28,7 +28,7 @@ export function isOriginal({ original }: Slot, now: PropertyDescriptor | undefin
   return is(now.value, original.value) && now.get === original.get && now.set === original.set;
 }
 
-/** Whether the simulator or Node changes this property itself: `Date.prototype.constructor`, or Node's state under symbols. */
+/** Whether the simulator or Node itself changes the property, as with `Date.prototype.constructor`. Such changes are not patches. */
 const isOurs = ({ owner, key }: Slot): boolean =>
   typeof key === "symbol"
     ? owner === globalThis || key.description === "kCapture"
@@ -86,7 +86,7 @@ export class Baseline {
     }
   }
 
-  /** Returns the properties that differ from the baseline. Skips the `known` ones, which may now be a program's getters. */
+  /** Returns the properties that differ from the recorded originals. Skips the `known` ones, which may now be a program's getters. */
   changes(known: readonly Slot[]): Slot[] {
     const number = ++this.comparisonCount;
     for (const slot of known) slot.skippedIn = number;

@@ -34,9 +34,9 @@ export class Isolation {
   private current: View | null = null;
   /** Whether the current program has loaded a module since the last switch between programs. */
   private hasLoaded = false;
-  /** Whether more than one program has run since the last full comparison. */
+  /** Whether more than one program has run since all shared properties were last compared with their originals. */
   private isMixed = false;
-  /** Whether the baseline includes all changes that were made outside the run, for example by a script. */
+  /** Whether the recorded originals include all changes that were made outside the run, for example by a test script. */
   private isRecorded = false;
 
   /**
@@ -91,7 +91,10 @@ export class Isolation {
     if (!this.strays.watched.has(slot)) this.current?.watched.add(slot);
   }
 
-  /** Records the baseline. This waits until a program runs, because a script may pause and resume a run many times before that. */
+  /**
+   * Records the original properties. This waits until a program runs, because a script may pause and resume a run many times
+   * first.
+   */
   private record(): void {
     if (!this.isRecorded) this.baseline.record();
     this.isRecorded = true;

@@ -21,7 +21,7 @@ export abstract class NativeStream extends JSStream {
   abstract readonly writeQueueSize: number;
   /** The TLS socket that wraps this connection, if any. */
   secured: Socket | null = null;
-  /** Returns a fixed length from which to compute the next write's transfer time, or null to use its real length. */
+  /** Returns the length from which to compute the next write's transfer time, or null to use the real length, which varies in TLS. */
   countWrite: () => number | null = () => null;
 
   abstract isClosing(): boolean;

@@ -76,7 +76,7 @@ export class TcpHandle extends WritingStream {
     this.#tap = activeWiretap()?.socket(instance, this);
   }
 
-  /** This is a getter so that logging a socket prints the same text whether or not its traffic is being recorded. */
+  /** The traffic recorder of this socket. A getter, so that logging a socket prints the same text with or without one. */
   get tap(): SocketTap | undefined {
     return this.#tap;
   }
@@ -202,7 +202,7 @@ export class TcpHandle extends WritingStream {
     return 0;
   }
 
-  /** Called when the program gives a buffer of its own (`onread`). */
+  /** Called when the program supplies its own read buffer, through the `onread` option. */
   override useUserBuffer(buffer: Uint8Array): void {
     this.bytesAtOnce = buffer.length;
     super.useUserBuffer(buffer);

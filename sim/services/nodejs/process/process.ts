@@ -1,4 +1,4 @@
-/** The `process` object of one program instance. */
+/** Creates the `process` object that a simulated program sees. */
 import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { isBuiltin } from "node:module";
@@ -34,7 +34,6 @@ export interface ProcessOptions {
   readonly abort: () => never;
   /** Delivers a signal to the program. */
   readonly kill: (signal: NodeJS.Signals) => void;
-  /** Returns a built-in module, as `require` does in this program. */
   readonly builtIn: (name: string) => object;
 }
 
@@ -181,7 +180,6 @@ function refuseMask(given: number | string): void {
   }
 }
 
-/** Implements the `process` methods for the working directory and the umask. */
 function createPlace(instance: ProgramInstance) {
   return {
     cwd: () => instance.folder,

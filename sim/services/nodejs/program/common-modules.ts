@@ -308,7 +308,7 @@ function evaluate(
     body: scope.enter(code.body, loader.importAt(file, true))(...common),
     exports: module.exports as object,
     require: (specifier) => module.require(requirable(loader, specifier, file)),
-    // tsx cannot emit decorator metadata, so a project that needs it is built with tsc, which does not hoist imports.
+    // tsx cannot emit decorator metadata, so a project that needs it must be built with tsc, which does not hoist imports.
     hoistsImports: tsconfigOf(file).options.emitDecoratorMetadata !== true,
   });
 }

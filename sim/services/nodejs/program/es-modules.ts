@@ -30,7 +30,7 @@ export class EsModules {
   private readonly records = new Map<string, ModuleRecord>();
   private readonly required = new Map<ModuleRecord, object>();
   mainUrl: string | undefined;
-  /** See `Modules.patchEsModules`. */
+  /** Returns the function that alters the exports of the ES module at `file`, if there is one. */
   patchFor: ((file: string) => Patch | undefined) | undefined;
 
   constructor(loader: Loader, Module: ModuleClass) {
@@ -98,7 +98,7 @@ export class EsModules {
     return record.namespace();
   }
 
-  /** @returns the modules that were not linked before */
+  /** Loads and links all modules that `root` imports. Returns the modules that were not linked before. */
   private link(root: ModuleRecord): readonly SourceRecord[] {
     const fresh = graphOf(root, (record) => {
       record.dependencies ??= record.shape.requests.map((request, index) => {
@@ -213,7 +213,7 @@ export class EsModules {
   };
 
   private add(url: string, loaded: Loaded): ModuleRecord {
-    // Another import may have loaded it while a hook waited.
+    // Another import may have loaded the module while a loader hook was being awaited.
     const record = this.records.get(url) ?? this.recordOf(url, loaded);
     this.records.set(url, record);
     return record;

@@ -68,7 +68,7 @@ export function forgetOwnCode(): void {
     for (const file of known.keys()) if (isOwnCode(file)) known.delete(file);
 }
 
-/** Whether the user's files in `ofProject` were compiled with coverage counters. */
+/** Whether the project's memoized modules were compiled with coverage counters. */
 let areCounted = false;
 
 /** @param format by default inferred from the file's extension, its package.json and its syntax */

@@ -33,7 +33,7 @@ export class ForeignRecord {
     this.refresh();
   }
 
-  /** Takes a snapshot of the exports. Importers see these values until the next refresh. */
+  /** Takes a snapshot of the exports. Importers see these values until this method is called again. */
   refresh(): void {
     for (const [name, cell] of this.cells) cell.value = this.read(name);
   }
@@ -210,7 +210,7 @@ export class SourceRecord {
     return name === null ? () => other.namespace() : other.binding(name, path);
   }
 
-  /** Resolves a name through `export *`. Several modules may match, because a CommonJS module matches every name. */
+  /** Resolves a name through `export *`. Several modules may provide it, because a CommonJS module is assumed to export every name. */
   private starBinding(name: string, path: Parameters<SourceRecord["binding"]>[1]): Binding | undefined {
     const offers: Binding[] = [];
     for (const request of this.shape.stars) {

@@ -102,7 +102,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
     );
   }
 
-  /** Sets the signs of TypeScript support that plugin and migration loaders check before they accept `.ts` files. */
+  /** Sets the properties that plugin and migration loaders check for TypeScript support before they accept `.ts` files. */
   function announceTypeScript(): void {
     for (const extension of [".ts", ".tsx", ".cts", ".mts"])
       Module._extensions[extension] ??= Module._extensions[".js"];
@@ -143,7 +143,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
       }
       const main = Module._resolveFilename(file, null, true);
       es.mainUrl = urlOfName(main);
-      // A require hook, such as Babel's, must transform the entry file before we detect its module format.
+      // A require hook, such as Babel's, must transform the entry file before its module format can be detected.
       const isHooked =
         Module._extensions[".js"] !== loadScript &&
         main.endsWith(".js") &&

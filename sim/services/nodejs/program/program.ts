@@ -8,7 +8,7 @@ import type { LoadSettings, Modules } from "./module-access.ts";
 import { projectFiles } from "./resolve/module-files.ts";
 
 const [MAJOR = 0, MINOR = 0] = process.versions.node.split(".").map(Number);
-/** Older Node versions run an ES entry module in a promise job, as all versions do after top-level `await` or `--import`. */
+/** Whether Node evaluates an ES entry module synchronously. Older versions evaluate it in a promise job. */
 const RUNS_ES_MAIN_AT_ONCE = MAJOR > 26 || (MAJOR === 26 && MINOR >= 14);
 
 export interface Program {

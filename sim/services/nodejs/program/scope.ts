@@ -22,7 +22,7 @@ type Refresh = (values: readonly unknown[]) => void;
 /** An expression that is compiled once, and evaluated with fresh globals for each start of a program. */
 export interface Scoped<T> {
   readonly make: (...values: readonly unknown[]) => readonly [T, Refresh];
-  /** Whether the code calls `Function`. If not, it keeps the real one, so that `fn.constructor === Function` holds. */
+  /** Whether the code calls `Function`. If not, it gets the real `Function`, so that `fn.constructor === Function` holds. */
   readonly makesFunctions: boolean;
 }
 
@@ -34,8 +34,8 @@ const ASSIGNED = /^(?:Promise|Date|fetch|crypto|performance|console|setImmediate
 const assignedIn = (code: string): readonly string[] => code.match(ASSIGNED) ?? [];
 
 /**
- * Returns the code that precedes a module's wrapper. Globals that the module assigns are routed to `globalThis`, since other
- * modules would not see an assignment to a parameter.
+ * Returns the code that precedes a module's wrapper function. Globals that the module assigns are routed to `globalThis`, since
+ * other modules would not see an assignment to a parameter.
  */
 export function openingOf(code: string, assigned = assignedIn(code)): string {
   const accessors = assigned.map(

@@ -1,4 +1,4 @@
-/** Runs TypeScript with `import` and `export` as the CommonJS that tsx and tsc make of it. */
+/** Runs TypeScript that uses `import` and `export` as if tsx or tsc had compiled it to CommonJS. */
 import type { Binding, Imported, ModuleFunction, ModuleShape } from "./transform/es-module.ts";
 
 type Exports = Record<string, unknown>;

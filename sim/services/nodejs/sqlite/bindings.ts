@@ -29,7 +29,7 @@ export function isBetterSqlite(exports: unknown): exports is BetterSqlite {
   return ["Database", "Statement", "StatementIterator", "Backup"].every((name) => name in Object(exports));
 }
 
-/** The arguments of the addon's constructor. Those from `FD_ARGUMENT` on are new in version 13. */
+/** The arguments of better-sqlite3's native constructor. The last two are new in version 13. */
 const argumentsFor = (path: string) => [
   path,
   path,

@@ -27,7 +27,7 @@ interface OpenFile {
   readonly path: string;
   readonly fd: number;
   readonly locks: FileLocks;
-  /** The folder of a newly created journal file. It is synced together with the file's first sync. */
+  /** The folder of a newly created SQLite journal file. The folder is synced together with the file's first sync. */
   unsyncedFolder: string | null;
 }
 
@@ -127,7 +127,7 @@ export function createVfs(): Vfs {
   /** The databases whose open transaction has already written to the database file or its journal. */
   const written = new WeakSet<OpenFile>();
 
-  /** Lets the fault search inject a failure at a transaction's first write. Returns true if the write must fail. */
+  /** Lets the fault search inject a failure at a SQLite transaction's first write. Returns true if the write must fail. */
   function failsInTrial(file: OpenFile, name: string): boolean {
     if (!file.locks.isWriter) written.delete(file);
     const writes = activeWiretap()?.writes;

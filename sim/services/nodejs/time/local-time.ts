@@ -16,7 +16,7 @@ function ownZone(): string | null {
   return instance === null ? null : zoneOf(instance.env["TZ"]);
 }
 
-/** @param make implements the method; `shown` is a date whose UTC fields hold the local time */
+/** Replaces a local-time method of `Date`. The first argument of `make` is a date whose UTC fields hold the local time. */
 function replaceLocal(
   name: string,
   make: (shown: Date, zone: string, date: Date, args: never[]) => unknown,

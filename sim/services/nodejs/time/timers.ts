@@ -1,4 +1,4 @@
-/** Runs the timers of a program on the clock of its machine. */
+/** Runs a program's timers on its machine's simulated clock. */
 import { Timeout, type TimeoutHost, type TimeoutOptions } from "../../../engine/nodejs/timeout.ts";
 import { createTimers, type TimerHost, type Timers } from "../../../engine/nodejs/timers.ts";
 import { activeWiretap } from "../net/wiretap.ts";
@@ -6,8 +6,8 @@ import { type ProgramInstance, nextTurn, runningInstance } from "../program-inst
 import { timerTap } from "./timer-tap.ts";
 
 /**
- * Lets a timer belong to the calling program, even if it uses another program's `setTimeout`. That happens when a program adds a
- * helper such as `Promise.delay` to a shared built-in class.
+ * The timer state of each program. A timer belongs to the calling program, even if it uses another program's `setTimeout`, as
+ * happens when a program adds a helper such as `Promise.delay` to a shared built-in class.
  */
 const hosts = new WeakMap<ProgramInstance, TimerHost>();
 

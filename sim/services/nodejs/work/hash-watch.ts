@@ -15,7 +15,7 @@ export interface Hashed {
 
 export const MARK_LENGTH = 16;
 const TEXT_LENGTH_MAX = 256;
-/** The limit applies to slow and fast hashes separately, so that checksums do not crowd out passwords. */
+/** The most hashes to record. Slow and fast hashes are counted separately, so that checksums do not crowd out passwords. */
 const COUNT_MAX = 5000;
 
 type Listener = (hashed: Hashed) => void;

@@ -1,4 +1,7 @@
-/** Returns the virtual delay of thread pool work. It is 0 unless the race search delays the work to let another request in. */
+/**
+ * Returns the virtual delay of thread pool work. It is 0 unless the race search delays the work so that another request overtakes
+ * it.
+ */
 import { AsyncResource } from "node:async_hooks";
 import { activeWiretap, type WaitKind } from "../net/wiretap.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -6,7 +9,7 @@ import type { ProgramInstance } from "../program-instance.ts";
 export const holdMsOf = (instance: ProgramInstance, kind: WaitKind): number =>
   activeWiretap()?.waits(instance, kind) ?? 0;
 
-/** Calls `goOn` immediately, or after the delay that the race search has injected. */
+/** Continues immediately, or after the delay that the race search has injected into this kind of wait. */
 export const afterHold = (instance: ProgramInstance, kind: WaitKind, goOn: () => void): void =>
   after(instance, holdMsOf(instance, kind), goOn);
 

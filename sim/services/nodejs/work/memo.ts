@@ -8,7 +8,7 @@ import { isAnyArrayBuffer } from "node:util/types";
 export type MemoValue = Uint8Array | string | boolean;
 
 const BYTES_MAX = 16 * 1024 * 1024;
-/** The approximate overhead of one entry, for its key and its slot in the map. */
+/** The approximate memory overhead of one map entry, including its key. */
 const ENTRY_BYTES = 200;
 
 const sizeOf = (value: MemoValue): number => ENTRY_BYTES + (typeof value === "boolean" ? 0 : value.length);
@@ -27,7 +27,7 @@ export class Memo {
     this.bytesMax = bytesMax;
   }
 
-  /** Returns byte values as a fresh `Buffer` copy. */
+  /** Returns the stored value. Bytes are returned as a fresh `Buffer` copy. */
   get(key: string): MemoValue | undefined {
     const value = this.values.get(key);
     if (value === undefined) return undefined;

@@ -84,7 +84,7 @@ function block(instance: ProgramInstance, cell: Uint8Array, timeoutMs: number): 
   }
   stopLooking();
   blocked.delete(machine);
-  // Make this thread the running instance again.
+  // Other threads have run meanwhile, so mark this thread as the running one again.
   instance.enter(() => {});
   if (!waiters.delete(waiter)) return "ok";
   if (untilMs === Infinity || waiting.steps > STEPS_MAX) {
@@ -119,7 +119,7 @@ function waitLater(instance: ProgramInstance, cell: Uint8Array, timeoutMs: numbe
 
 /**
  * Creates a promise whose `then` callbacks run synchronously on resolution, so that they work while another thread is blocked.
- * The order is unchanged, because it is resolved in its own event loop turn, where they would run first anyway.
+ * That does not reorder them, because the promise is resolved in its own event loop turn, where they would run first anyway.
  */
 function promptPromise(): { readonly promise: Promise<Result>; readonly resolve: (result: Result) => void } {
   const reactions: ((result: Result) => void)[] = [];

@@ -111,7 +111,7 @@ function findingsPart(document: CampaignDocument, comparison: BaselineComparison
         ? list(news, true)
         : `<p>Nothing ${known.length > 0 ? "new " : ""}was found. <a href="#properties">Properties</a> and <a href="#routes">routes</a> say what was tested.</p>`,
       titled("Known from the baseline", known),
-      // Omit the links, because the page for the same seed would show the current run, where the finding is gone.
+      // Omit the hyperlinks, because the page for the same seed would show the current run, where the finding is gone.
       titled("Gone since the baseline", vanished, { linkOf: () => null }),
       titled("Expected: the variant does not guarantee this", expected),
       withoutPages(findings, links),

@@ -1,7 +1,7 @@
 /**
- * Turns an ES module into a generator function, so that each start of a program can run it again. The first step hands out the
- * exports, as linking does; the second evaluates the body. A binding is a function that reads the variable, which keeps it live
- * and keeps its temporal dead zone:
+ * Turns an ES module into a generator function, so that each start of a program can run it again. The generator's first step
+ * provides the exports, and its second evaluates the body. Each import becomes a function that reads the exported variable, which
+ * preserves live bindings and the temporal dead zone:
  *
  *     import { a } from "x";        let a; $link([() => b], ($all) => { a = $all[0] }); yield;
  *     export const b = a + 1;       const b = a() + 1;

@@ -7,7 +7,7 @@ import { applyEdits, type Edit } from "./edits.ts";
 import { parse, walk } from "./syntax.ts";
 import type { CompiledTypeScript } from "./typescript.ts";
 
-/** This only joins lines and inserts empty ones, which is safe because the compiler emits every semicolon. */
+/** Realigns the code by joining lines and inserting empty ones, which is safe because the compiler emits every semicolon. */
 export function keepLines(file: string, compiled: CompiledTypeScript): CompiledTypeScript {
   const { program, comments } = parse(file, compiled.code, { lang: "js", sourceType: "unambiguous" });
   const isInString = new Uint8Array(compiled.code.length + 1);

@@ -11,10 +11,10 @@ import { applyEdits, type Edit } from "./edits.ts";
 import { importedName, nameOf, type Node, parse, walk } from "./syntax.ts";
 import { readInputText } from "../../files/inputs.ts";
 
-/** The source text of a plain type, a type name to look up, or a union. */
+/** A TypeScript type: the source text of a built-in type, a type name to look up, or a union as an array. */
 type Type = string | { readonly name: string; readonly from?: string } | Type[];
 
-/** Marks a class or a package's export. These types are left alone, because the compiler's run-time check handles them correctly. */
+/** Stands for a class or a package's export. These types are left alone, because the compiler's run-time check handles them. */
 const VALUE = "value";
 const OBJECT = "{}";
 const DEPTH_MAX = 32;
