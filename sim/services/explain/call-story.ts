@@ -21,49 +21,47 @@ type Data = Readonly<Record<string, unknown>>;
 export function callStory(run: RecordedRun, violation: Violation): CallStory {
   const { calls: all, events, uncaught = [] } = run;
   const error = uncaught.find(({ text }) => violation.summary.endsWith(`: ${text}`));
-  const mishap = events.find((event) => isReportedIn(event, violation) && event.index >= (error?.event ?? 0));
+  const failureEvent = events.find(
+    (event) => isReportedIn(event, violation) && event.index >= (error?.event ?? 0),
+  );
   const calls = (
-    violation.steps === undefined ? withoutProbes(all, violation) : callsOfTrial(all, violation)
+    violation.steps === undefined ? withoutProbes(all, violation) : callsOfInterleaving(all, violation)
   ).filter(
     (call) =>
       (!call.isHousekeeping || (hasFailed(call) && call.source !== null)) &&
-      call.sentAt.event < (mishap?.index ?? Infinity),
+      call.sentAt.event < (failureEvent?.index ?? Infinity),
   );
   const relevance = new Relevance(violation, calls, [
     ...new Set(calls.flatMap(({ from, to }) => [from, to])),
   ]);
   const idle = idlePolls(all);
   const busy = calls.filter((call) => !idle.has(call));
-  const near = mishap === undefined ? nearestTo(violation, busy, relevance) : before(mishap, calls, idle);
-  const isLocated = mishap !== undefined || violation.operations.length > 0;
+  const near =
+    failureEvent === undefined ? nearestTo(violation, busy, relevance) : before(failureEvent, calls, idle);
+  const isLocated = failureEvent !== undefined || violation.operations.length > 0;
   const patterns = findPatterns(calls, idle, ({ request }) => relevance.namesIn(request.summary)).filter(
     (each) => {
-      if (mishap !== undefined) return each.calls.some((call) => near.includes(call));
+      if (failureEvent !== undefined) return each.calls.some((call) => near.includes(call));
       return relevance.of(each.calls) > 0 || (!isLocated && each.weight > 0.5);
     },
   );
   const [best, ...others] = ranked(patterns, relevance);
   // Prefer the calls that the violation names over a pattern that is only weakly suspicious.
-  const loss = lossOf(run, violation, mishap, best);
+  const loss = lossOf(run, violation, failureEvent, best);
   const isShown = loss === undefined && best !== undefined && (!isLocated || best.weight > 0.5);
   const shown = isShown
-    ? [...best.calls.slice(0, CALLS_MAX), ...best.context, ...(mishap === undefined ? [] : near)]
+    ? [...best.calls.slice(0, CALLS_MAX), ...best.context, ...(failureEvent === undefined ? [] : near)]
     : near;
   const chosen = calls.filter((call) => shown.includes(call));
-  const around = eventsAround(chosen, mishap, events, relevance);
+  const around = eventsAround(chosen, failureEvent, events, relevance);
+  const alternatives = isShown ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat();
+  let crash = loss && events[loss.lostAt.event];
+  if (loss === undefined && !isShown && failureEvent === undefined) crash = crashAfter(chosen, events);
   return {
     pattern: isShown ? best : null,
-    alternatives: (isShown ? others.filter(({ weight }) => weight > 0.5) : [best ?? [], others].flat()).slice(
-      0,
-      ALTERNATIVES_MAX,
-    ),
+    alternatives: alternatives.slice(0, ALTERNATIVES_MAX),
     calls: chosen,
-    events:
-      loss !== undefined
-        ? withCrash(around, events[loss.lostAt.event], events)
-        : isShown || mishap !== undefined
-          ? around
-          : withCrash(around, crashAfter(chosen, events), events),
+    events: withCrash(around, crash, events),
     ...(loss && { loss }),
     ...(error && { error }),
   };
@@ -72,13 +70,13 @@ export function callStory(run: RecordedRun, violation: Violation): CallStory {
 /** Drops the extra reads and writes that a generated workload's final check makes only to see whether the service still works. */
 function withoutProbes(calls: readonly Call[], { operations }: Violation): readonly Call[] {
   if (operations.every(({ id }) => id === FINAL_ID)) return calls;
-  const [asked, probes] = [new Set<string>(), new Set<number | null>()];
+  const [succeededReads, probes] = [new Set<string>(), new Set<number | null>()];
   for (const { id, operation, parent, access, request, answer } of calls) {
     if (operation !== FINAL_ID) continue;
     const isProbe =
-      parent === null ? access.writes.length > 0 || asked.has(request.summary) : probes.has(parent);
+      parent === null ? access.writes.length > 0 || succeededReads.has(request.summary) : probes.has(parent);
     if (isProbe) probes.add(id);
-    else if (parent === null && answer?.isError === false) asked.add(request.summary);
+    else if (parent === null && answer?.isError === false) succeededReads.add(request.summary);
   }
   return calls.filter(({ id }) => !probes.has(id));
 }
@@ -87,22 +85,22 @@ function withoutProbes(calls: readonly Call[], { operations }: Violation): reado
 function lossOf(
   { calls, lostWrites = [] }: RecordedRun,
   { operations, steps }: Violation,
-  mishap: TraceEvent | undefined,
+  failureEvent: TraceEvent | undefined,
   best: Pattern | undefined,
 ): LostWrite | undefined {
   const lost = lostWrites.filter(({ source }) => source !== null);
   if (steps !== undefined || (best !== undefined && best.weight > 0.5)) return undefined;
-  if (mishap !== undefined) {
+  if (failureEvent !== undefined) {
     // Blame the machine's last lost write if it has not responded since, because a torn file can stop a program from working.
     const last = lost.findLast(
-      ({ machine, lostAt }) => machine === mishap.machine && lostAt.event < mishap.index,
+      ({ machine, lostAt }) => machine === failureEvent.machine && lostAt.event < failureEvent.index,
     );
     const hasWorked = calls.some(
       ({ to, answeredAt }) =>
-        to === mishap.machine &&
+        to === failureEvent.machine &&
         answeredAt !== null &&
         answeredAt.event > (last?.lostAt.event ?? 0) &&
-        answeredAt.event < mishap.index,
+        answeredAt.event < failureEvent.index,
     );
     return hasWorked ? undefined : last;
   }
@@ -125,7 +123,7 @@ function lossOf(
 }
 
 /** Returns only the calls of the interleaving that failed. The race search repeats the same requests many times within one run. */
-function callsOfTrial(calls: readonly Call[], { operations }: Violation): Call[] {
+function callsOfInterleaving(calls: readonly Call[], { operations }: Violation): Call[] {
   const fromUs = Math.min(...operations.map(({ callUs }) => callUs));
   const toUs = Math.max(...operations.map(({ returnUs }) => returnUs));
   return calls.filter(
@@ -235,18 +233,20 @@ function isReceiverAt(
 
 function eventsAround(
   calls: readonly Call[],
-  mishap: TraceEvent | undefined,
+  failureEvent: TraceEvent | undefined,
   events: readonly TraceEvent[],
   relevance: Relevance,
 ): TraceEvent[] {
   const moments = [
-    mishap,
+    failureEvent,
     ...calls.flatMap(({ sentAt, answeredAt, endedAt }) => [sentAt, answeredAt, endedAt]),
   ];
   const timesUs = moments.flatMap((moment) => moment?.timeUs ?? []);
   const [fromUs, toUs] =
-    timesUs.length === 0 ? [0, Infinity] : [Math.min(...timesUs), mishap?.timeUs ?? Math.max(...timesUs)];
-  const machines = new Set<unknown>([mishap?.machine, ...calls.flatMap(({ from, to }) => [from, to])]);
+    timesUs.length === 0
+      ? [0, Infinity]
+      : [Math.min(...timesUs), failureEvent?.timeUs ?? Math.max(...timesUs)];
+  const machines = new Set<unknown>([failureEvent?.machine, ...calls.flatMap(({ from, to }) => [from, to])]);
   const isThere = (machine: unknown): boolean => calls.length === 0 || machines.has(machine);
   const during = events.filter(
     ({ timeUs, machine }) => timeUs >= fromUs && timeUs <= toUs && isThere(machine),
@@ -283,7 +283,7 @@ function eventsAround(
         (at) => at?.timeUs === timeUs,
       );
     return (
-      machine === mishap?.machine ||
+      machine === failureEvent?.machine ||
       calls.length === 0 ||
       calls.some(isAbout) ||
       calls.some(
@@ -295,7 +295,7 @@ function eventsAround(
     );
   });
   const few = [faults, ends, output].flatMap((list) =>
-    mishap === undefined ? list.slice(0, EVENTS_MAX) : list.slice(-EVENTS_MAX),
+    failureEvent === undefined ? list.slice(0, EVENTS_MAX) : list.slice(-EVENTS_MAX),
   );
-  return [...new Set([...few, mishap ?? []].flat())].sort((a, b) => a.index - b.index);
+  return [...new Set([...few, failureEvent ?? []].flat())].sort((a, b) => a.index - b.index);
 }

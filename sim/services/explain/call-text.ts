@@ -8,7 +8,7 @@ import { actorOf, idempotencyKeyOf } from "./patterns.ts";
 export const lineText = ({ file, line }: SourceLine): string => `${basename(file)}:${line}`;
 
 /** Prefixes the request summary with the target machine, unless the summary already names the host, as in HTTP. */
-export function askedText({ protocol, kind, to, request }: Call): string {
+export function requestText({ protocol, kind, to, request }: Call): string {
   return protocol === "http" || protocol === "http2" || kind === "connect"
     ? request.summary
     : `${to}: ${request.summary}`;
@@ -38,12 +38,8 @@ export function patternText({ kind, calls }: Pattern): string {
     );
   }
   const keys = new Set(calls.map(idempotencyKeyOf));
-  const key =
-    keys.size > 1
-      ? "with different idempotency keys"
-      : keys.has(undefined)
-        ? "without an Idempotency-Key header"
-        : "with the same idempotency key";
+  let key = keys.has(undefined) ? "without an Idempotency-Key header" : "with the same idempotency key";
+  if (keys.size > 1) key = "with different idempotency keys";
   const isSame = calls.every(
     ({ request }) => request.summary === first.request.summary && request.body === first.request.body,
   );

@@ -6,7 +6,7 @@ import { shortened } from "../../engine/text/shortened.ts";
 import { eventText } from "../../campaign/report/run/event-text.ts";
 import type { Explanation } from "../../campaign/report/run/explanation.ts";
 import { span } from "../../campaign/report/text/units.ts";
-import { askedText, changeText, lineText, lossText, patternText } from "./call-text.ts";
+import { requestText, changeText, lineText, lossText, patternText } from "./call-text.ts";
 import type { CallStory, Pattern } from "../../campaign/explain/story-of-calls.ts";
 import type { PageStep } from "../../campaign/report/page/calls/payload.ts";
 
@@ -60,7 +60,7 @@ function stepsOf(call: Call, at: CallMoment): CallStep[] {
     machine: from,
     operation,
     call: id,
-    text: askedText(call),
+    text: requestText(call),
     outcome: outcomeText(call),
     source,
   };

@@ -8,7 +8,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { callStory } from "./call-story.ts";
 import { idlePolls } from "./idle-polls.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
-import { askedText } from "./call-text.ts";
+import { requestText } from "./call-text.ts";
 import { describeCalls } from "./described-calls.ts";
 import {
   LINES_AROUND,
@@ -75,7 +75,7 @@ function pageCalls({ calls, outcome }: Replay): PageCall[] {
       source,
       from: machines.indexOf(call.from),
       to: machines.indexOf(call.to),
-      text: askedText(call),
+      text: requestText(call),
       outcome: outcomeText(call),
       result: hasFailed(call) ? (call.fate === "answered" ? "error" : "unanswered") : "ok",
       group: call.operation ?? parent?.group ?? `${call.from}, in the background`,

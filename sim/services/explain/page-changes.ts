@@ -46,7 +46,8 @@ function rowCountOf({ protocol, kind, access, action, answer }: Call): number | 
   const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
     ?.slice(1)
     .find(Boolean);
-  return digits === undefined ? (isSql && answer.summary.startsWith("{") ? 1 : null) : Number(digits);
+  if (digits !== undefined) return Number(digits);
+  return isSql && answer.summary.startsWith("{") ? 1 : null;
 }
 
 /** @param rest the write, followed by the remaining calls of its transaction */

@@ -77,6 +77,13 @@ class CallIndex {
     return names.flatMap((name) => this.byTarget.get(`${machine} ${name}`) ?? []);
   }
 
+  /** Whether another write to the same table or key became visible after this one. */
+  isOverwritten(write: Call): boolean {
+    return this.writesTo(write.to, write.access.writes).some(
+      (call) => this.effectOf(call) > this.effectOf(write),
+    );
+  }
+
   /** Whether the two calls were made for different parent requests that overlapped in time. */
   areConcurrent(first: Call, second: Call): boolean {
     const [a, b] = [this.byId.get(first.parent), this.byId.get(second.parent)];
@@ -129,12 +136,18 @@ function repeats(index: CallIndex, namesIn: (call: Call) => readonly string[]): 
     const reason = [first, ...index.around(first).after].find(
       (call) => call.id < second.id && hasFailed(call),
     );
-    const weight = isIdempotent || !isRetry ? 0.3 : isRemote(first) || reason === first ? 1 : 0.6;
-    const refused = Object.values(index.around(first))
+    let weight = isRemote(first) || reason === first ? 1 : 0.6;
+    if (isIdempotent || !isRetry) weight = 0.3;
+    const failedAttempts = Object.values(index.around(first))
       .flat()
       .filter((call) => hasFailed(call) && call.request.summary === first.request.summary);
     return [
-      { kind: "repeat", calls, context: reason === undefined ? refused : [reason, ...refused], weight },
+      {
+        kind: "repeat",
+        calls,
+        context: reason === undefined ? failedAttempts : [reason, ...failedAttempts],
+        weight,
+      },
     ];
   });
 }
@@ -179,12 +192,7 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
       let weight = isSameTarget ? 0.4 : 0.3;
       if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
       // A stale copy loses no data, so it weighs less than a lost update, and less still if a later write replaces it.
-      else if (isStaleCopy)
-        weight = index
-          .writesTo(write.to, write.access.writes)
-          .some((call) => index.effectOf(call) > index.effectOf(write))
-          ? 0.6
-          : 0.8;
+      else if (isStaleCopy) weight = index.isOverwritten(write) ? 0.6 : 0.8;
       const context = [sameRead, invalidation, index.commitOf(other), index.commitOf(write)].filter(
         (call) => call !== undefined,
       );

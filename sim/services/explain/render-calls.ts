@@ -52,10 +52,12 @@ export function stepLines(steps: readonly CallStep[], { style, width }: Page): s
       cell[column === 0 ? "padStart" : "padEnd"](widths[column] ?? 0),
     );
     const head = `  ${cells.filter((cell) => cell !== "").join("  ")}  `;
-    const room = Math.max(TEXT_WIDTH_MIN, width - head.length);
+    const textWidth = Math.max(TEXT_WIDTH_MIN, width - head.length);
     const parts = (outcome === null ? [text] : [text, `→ ${outcome}`]).map(visible);
     const lines =
-      parts.join(" ").length <= room ? [parts.join(" ")] : parts.flatMap((part) => wrap(part, room));
+      parts.join(" ").length <= textWidth
+        ? [parts.join(" ")]
+        : parts.flatMap((part) => wrap(part, textWidth));
     return lines.map(
       (line, number) =>
         (number === 0 ? head : " ".repeat(head.length)) + (call === null ? style.faint(line) : line),

@@ -22,7 +22,6 @@ import { createHttp2 } from "./http2/http2.ts";
 import { httpOf, httpsOf } from "./http/http.ts";
 import type { ProgramInstance } from "./program-instance.ts";
 import { likeOriginals } from "./like-original.ts";
-import { createNet } from "./net/net.ts";
 import { createVm } from "./program/contexts.ts";
 import type { Modules } from "./program/module-access.ts";
 import { createCommands } from "./process/commands.ts";
@@ -53,9 +52,9 @@ export interface BuiltInParts {
 
 const realRequire = createRequire(import.meta.url);
 
-/** Modules that need no simulation, because they only compute or work on objects that the program passes in. */
+/** Modules that programs get unchanged: they only compute, or `shared-runtime.ts` patches the classes behind them. */
 const SAME: ReadonlySet<string> = new Set(
-  `assert assert/strict buffer events punycode
+  `assert assert/strict buffer events net punycode
   querystring readline stream stream/consumers stream/promises stream/web string_decoder tty zlib
   _http_client _http_common _http_incoming _http_outgoing _http_server _stream_duplex _stream_passthrough _stream_readable
   _stream_transform _stream_wrap _stream_writable _tls_common _tls_wrap`.split(/\s+/),
@@ -113,7 +112,6 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
     diagnostics_channel: () => createDiagnosticsChannel(instance),
     inspector: () => createInspector("inspector"),
     "inspector/promises": () => createInspector("inspector/promises"),
-    net: () => createNet(instance),
     os: () => createOs(instance, () => parts.performance.now()),
     perf_hooks() {
       const { performance, PerformanceObserver } = parts;

@@ -1,3 +1,4 @@
+import { memoized } from "../../engine/kernel/collections.ts";
 import { likeOriginals } from "./like-original.ts";
 
 /** A module's properties, split into plain values that object spread can copy and others that need `defineProperty`. */
@@ -10,8 +11,6 @@ interface Template {
 const templates = new WeakMap<object, Template>();
 
 function templateOf(module: object): Template {
-  let template = templates.get(module);
-  if (template !== undefined) return template;
   const values: Record<PropertyKey, unknown> = {};
   const others: Record<PropertyKey, PropertyDescriptor> = {};
   for (const name of Reflect.ownKeys(module)) {
@@ -19,8 +18,7 @@ function templateOf(module: object): Template {
     if (property.enumerable === true && property.writable === true) values[name] = property.value;
     else others[name] = { ...property, configurable: true };
   }
-  templates.set(module, (template = { values, others }));
-  return template;
+  return { values, others };
 }
 
 /**
@@ -28,7 +26,7 @@ function templateOf(module: object): Template {
  * imports only find own properties.
  */
 export function changedModule<T extends object>(module: T, parts: Readonly<Record<string, unknown>>): T {
-  const { values, others } = templateOf(module);
+  const { values, others } = memoized(templates, module, () => templateOf(module));
   const own: object = { ...values };
   for (const name of Reflect.ownKeys(others)) {
     if (!Object.hasOwn(parts, name)) Object.defineProperty(own, name, others[name] as PropertyDescriptor);

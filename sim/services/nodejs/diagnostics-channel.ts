@@ -3,6 +3,7 @@
  * program that caused them.
  */
 import channels, { type Channel } from "node:diagnostics_channel";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { changedModule } from "./changed-module.ts";
 import { type ProgramInstance, runningInstance } from "./program-instance.ts";
 
@@ -16,18 +17,17 @@ const EVENTS = ["start", "end", "asyncStart", "asyncEnd", "error"] as const;
 export function createDiagnosticsChannel(instance: ProgramInstance): typeof channels {
   const own = new Map<Name, Channel>();
 
-  function channel(name: Name): Channel {
-    const known = own.get(name);
-    if (known !== undefined) return known;
+  const channel = (name: Name): Channel => memoized(own, name, () => create(name));
+
+  function create(name: Name): Channel {
     // Node shares channels globally by name, so use a unique symbol as the name.
     const created = typeof name === "string" ? channels.channel(Symbol(name)) : channels.channel(name);
     Object.defineProperty(created, "name", { value: name, writable: true, enumerable: true });
-    own.set(name, created);
-    if (typeof name === "string" && OF_NODE.test(name)) pass(name, created);
+    if (typeof name === "string" && OF_NODE.test(name)) forward(name, created);
     return created;
   }
 
-  function pass(name: string, to: Channel): void {
+  function forward(name: string, to: Channel): void {
     const listener: Listener = (message) => {
       if (runningInstance() === instance) to.publish(message);
     };

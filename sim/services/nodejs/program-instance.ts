@@ -136,6 +136,15 @@ export function emitClosed(instance: ProgramInstance, closed: () => void): void 
   nextTurn(instance, () => void nextTurn(instance, emit));
 }
 
+/** Like `nextTurn`, but keeps the program alive until then, as a pending resource of type `kind`. */
+export function holdUntilNextTurn(instance: ProgramInstance, kind: string, work: () => void): void {
+  instance.hold(1, kind);
+  nextTurn(instance, () => {
+    instance.hold(-1, kind);
+    work();
+  });
+}
+
 /**
  * Runs `work` in the next turn of the program's event loop, after pending ticks and promise jobs.
  *

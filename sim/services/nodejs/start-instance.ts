@@ -139,21 +139,7 @@ export function startInstance(
   const output = createOutput(instance, (stream, text) => {
     if (!isOver) options.output(stream, withoutPortablePaths(text));
   });
-  const process: ProgramProcess = createProcess(instance, {
-    file: program.file,
-    args,
-    output,
-    exit(code) {
-      end.exit(code);
-      throw new MachineStopped(`${machine.id} has exited with code ${code}`);
-    },
-    abort() {
-      end.abort();
-      throw new MachineStopped(`${machine.id} has aborted`);
-    },
-    kill: (signal) => void nextTurn(instance, () => end.signal(signal)),
-    builtIn: (name) => modules.builtIn(name),
-  });
+  const process: ProgramProcess = createProcess(instance, { file: program.file, args, output, end });
   const modules = createGlobals(instance, process, output);
   if (program.files !== undefined && child === undefined) placeGivenFiles(instance, program.files);
   const ownDate = modules.global["Date"];

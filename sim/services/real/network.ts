@@ -27,13 +27,13 @@ type Options = Readonly<Record<string, unknown>> & {
   readonly port?: number | string;
 };
 type Callback = (...args: unknown[]) => void;
-type Answer = Extract<ToProgram, { kind: "reached" | "found" }>;
+type SimulatorResponse = Extract<ToProgram, { kind: "reached" | "found" }>;
 
 const LOOPBACK = "127.0.0.1";
 
 /** @param address where the simulator listens for this machine */
 export async function joinNetwork(address: string): Promise<ProgramLink> {
-  const waiting = new Map<number, (answer: Answer) => void>();
+  const waiting = new Map<number, (response: SimulatorResponse) => void>();
   /** Maps each port that the program asked for to the real port that it listens on. */
   const ports = new Map<number, number>();
   let lastId = 0;
@@ -41,26 +41,26 @@ export async function joinNetwork(address: string): Promise<ProgramLink> {
   const socket = await joinSimulator<ToProgram>(address, (message) => {
     if (message.kind === "perform") link.onPerform(message);
     else if (message.kind === "calm") link.onCalm();
-    else if ("id" in message) waiting.get(message.id)?.(message as Answer);
+    else if ("id" in message) waiting.get(message.id)?.(message as SimulatorResponse);
   });
 
-  function ask(question: Record<string, unknown>): Promise<Answer> {
+  function request(fields: Record<string, unknown>): Promise<SimulatorResponse> {
     const id = ++lastId;
     socket.ref();
     return new Promise((resolve) => {
-      waiting.set(id, (answer) => {
+      waiting.set(id, (response) => {
         waiting.delete(id);
         if (waiting.size === 0) socket.unref();
-        resolve(answer);
+        resolve(response);
       });
-      link.send({ ...question, id } as ToSimulator);
+      link.send({ ...fields, id } as ToSimulator);
     });
   }
 
-  replaceConnect(ports, ask);
+  replaceConnect(ports, request);
   replaceListen(ports, link);
-  replaceLookup(ask);
-  trustServicesOfOthers();
+  replaceLookup(request);
+  trustSimulatedAuthority();
   // Give each machine its own host name, because programs that identify themselves by it would otherwise collide.
   const { HOSTNAME: name } = process.env;
   if (name !== undefined) Object.assign(os, { hostname: () => name });
@@ -70,17 +70,17 @@ export async function joinNetwork(address: string): Promise<ProgramLink> {
 
 function replaceConnect(
   ports: ReadonlyMap<number, number>,
-  ask: (question: Record<string, unknown>) => Promise<Answer>,
+  request: (fields: Record<string, unknown>) => Promise<SimulatorResponse>,
 ): void {
   const { connect } = net.Socket.prototype as unknown as { connect: (...args: unknown[]) => Socket };
   // Track whether there are child processes or worker threads, because they may listen on ports that `ports` does not list.
   let hasChildren = false;
   for (const channel of ["child_process", "worker_threads"]) subscribe(channel, () => (hasChildren = true));
   function connectInside(this: Socket, ...args: unknown[]): Socket {
-    const [options, called] = connectionOptions(args);
+    const [options, callback] = connectionOptions(args);
     const port = Number(options.port);
     const host = options.host ?? "localhost";
-    if (isPath(options)) return connect.call(this, options, called);
+    if (isPath(options)) return connect.call(this, options, callback);
     if (isLoopback(host) && !ports.has(port) && !hasChildren) {
       // Reject unknown local ports, which might belong to a real service such as the developer's own database.
       const error = Object.assign(systemError("ECONNREFUSED", "connect", `${host}:${port}`), {
@@ -92,19 +92,19 @@ function replaceConnect(
       return this;
     }
     if (isLoopback(host)) {
-      return connect.call(this, { ...options, host: LOOPBACK, port: ports.get(port) ?? port }, called);
+      return connect.call(this, { ...options, host: LOOPBACK, port: ports.get(port) ?? port }, callback);
     }
-    if (called !== undefined) this.once("connect", called);
+    if (callback !== undefined) this.once("connect", callback);
     // Mark the socket as connecting, so that it buffers writes until the real port is known.
     (this as { connecting: boolean }).connecting = true;
-    void ask({ kind: "connect", host, port }).then((answer) => {
-      if (this.destroyed || answer.kind !== "reached") return;
-      if (answer.problem === null) {
-        connect.call(this, { ...options, host: LOOPBACK, port: answer.port, lookup: undefined });
+    void request({ kind: "connect", host, port }).then((response) => {
+      if (this.destroyed || response.kind !== "reached") return;
+      if (response.problem === null) {
+        connect.call(this, { ...options, host: LOOPBACK, port: response.port, lookup: undefined });
       } else {
         const error = systemError(
-          answer.problem,
-          answer.problem === "ENOTFOUND" ? "getaddrinfo" : "connect",
+          response.problem,
+          response.problem === "ENOTFOUND" ? "getaddrinfo" : "connect",
           host,
         );
         this.destroy(Object.assign(error, { address: host, port }));
@@ -116,13 +116,13 @@ function replaceConnect(
 }
 
 /** Normalizes the argument forms of `connect` and `listen`, including the single array that `net.connect` passes. */
-function connectionOptions(args: readonly unknown[]): [options: Options, called: Callback | undefined] {
+function connectionOptions(args: readonly unknown[]): [options: Options, callback: Callback | undefined] {
   const list = Array.isArray(args[0]) ? (args[0] as unknown[]) : args;
   const [first, second] = list;
-  const called = list.findLast((each) => typeof each === "function") as Callback | undefined;
-  if (typeof first === "object" && first !== null) return [first as Options, called];
-  if (typeof first === "string" && !/^\d+$/.test(first)) return [{ path: first }, called];
-  return [{ port: Number(first ?? 0), ...(typeof second === "string" && { host: second }) }, called];
+  const callback = list.findLast((each) => typeof each === "function") as Callback | undefined;
+  if (typeof first === "object" && first !== null) return [first as Options, callback];
+  if (typeof first === "string" && !/^\d+$/.test(first)) return [{ path: first }, callback];
+  return [{ port: Number(first ?? 0), ...(typeof second === "string" && { host: second }) }, callback];
 }
 
 /** Whether the options name a Unix socket. Checks the type, because `node:http` passes `path: null`. */
@@ -135,8 +135,8 @@ function replaceListen(ports: Map<number, number>, link: ProgramLink): void {
   const { listen, address } = net.Server.prototype;
   const wanted = new WeakMap<object, number>();
   function listenInside(this: net.Server, ...args: unknown[]): net.Server {
-    const [options, called] = connectionOptions(args);
-    if (isPath(options)) return listen.call(this, options, called as () => void);
+    const [options, callback] = connectionOptions(args);
+    if (isPath(options)) return listen.call(this, options, callback as () => void);
     this.prependOnceListener("listening", () => {
       const { port: realPort } = address.call(this) as AddressInfo;
       const port = Number(options.port ?? 0) || realPort;
@@ -144,7 +144,7 @@ function replaceListen(ports: Map<number, number>, link: ProgramLink): void {
       ports.set(port, realPort);
       link.send({ kind: "listen", port, realPort });
     });
-    return listen.call(this, { ...options, host: LOOPBACK, port: 0 }, called as () => void);
+    return listen.call(this, { ...options, host: LOOPBACK, port: 0 }, callback as () => void);
   }
   function addressInside(this: net.Server): ReturnType<typeof address> {
     const own = address.call(this);
@@ -154,15 +154,15 @@ function replaceListen(ports: Map<number, number>, link: ProgramLink): void {
   Object.assign(net.Server.prototype, { listen: listenInside, address: addressInside });
 }
 
-function replaceLookup(ask: (question: Record<string, unknown>) => Promise<Answer>): void {
+function replaceLookup(request: (fields: Record<string, unknown>) => Promise<SimulatorResponse>): void {
   const { lookup } = dns;
   const { lookup: promised } = dns.promises;
   async function find(host: string): Promise<readonly string[]> {
-    const answer = await ask({ kind: "lookup", host });
-    if (answer.kind !== "found" || answer.problem !== null) {
-      throw systemError(answer.problem ?? "ENOTFOUND", "getaddrinfo", host);
+    const response = await request({ kind: "lookup", host });
+    if (response.kind !== "found" || response.problem !== null) {
+      throw systemError(response.problem ?? "ENOTFOUND", "getaddrinfo", host);
     }
-    return answer.addresses;
+    return response.addresses;
   }
   closeOtherWaysOut(find);
   const isPlain = (host: unknown): boolean =>
@@ -173,13 +173,13 @@ function replaceLookup(ask: (question: Record<string, unknown>) => Promise<Answe
   Object.assign(dns, {
     lookup(host: string, ...more: unknown[]) {
       if (isPlain(host)) return (lookup as unknown as Callback)(host, ...more);
-      const called = more.at(-1) as Callback;
+      const callback = more.at(-1) as Callback;
       find(host).then(
         (addresses) => {
-          if (isAll(more[0])) called(null, entries(addresses));
-          else called(null, addresses[0], 4);
+          if (isAll(more[0])) callback(null, entries(addresses));
+          else callback(null, addresses[0], 4);
         },
-        (error: unknown) => called(error),
+        (error: unknown) => callback(error),
       );
     },
   });
@@ -193,7 +193,7 @@ function replaceLookup(ask: (question: Record<string, unknown>) => Promise<Answe
 }
 
 /** Adds the simulator's root CA to the default trusted CAs, so that programs accept the certificates of fake HTTPS backends. */
-function trustServicesOfOthers(): void {
+function trustSimulatedAuthority(): void {
   const { createSecureContext } = tls;
   Object.assign(tls, {
     createSecureContext(options?: SecureContextOptions) {

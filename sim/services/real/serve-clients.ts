@@ -22,7 +22,7 @@ async function perform(
   const controller = new AbortController();
   const { signal } = controller;
   let lastError = "";
-  async function ask(): Promise<OperationAnswer> {
+  async function attempt(): Promise<OperationAnswer> {
     for (;;) {
       const answer = await Promise.resolve()
         .then(() => system.operations[f]?.run({ input, key, machine, signal }))
@@ -41,7 +41,7 @@ async function perform(
   const late = giveUp();
   // Ignore the rejection that occurs when a response arrives and aborts the timeout.
   late.catch(() => {});
-  const answer = await Promise.race([ask(), late]);
+  const answer = await Promise.race([attempt(), late]);
   controller.abort();
   return answer;
 }

@@ -22,13 +22,21 @@ const FAULT_LEGEND = "Faults handled correctly / faults tried; ! marks a failure
 const ROWS_MAX = 12;
 const REQUEST_WIDTH_MAX = 44;
 
+type Counts = Pick<FaultCount, "held" | "warned" | "failed">;
+
+/** Returns 2 if any attempt failed, 1 if any gave a warning, and 0 otherwise. */
+export function severityOf(counts: readonly Counts[]): 0 | 1 | 2 {
+  if (counts.some(({ failed }) => failed > 0)) return 2;
+  return counts.some(({ warned }) => warned > 0) ? 1 : 0;
+}
+
 export function faultTablesOf(rows: readonly CampaignRow[]): FaultTable[] {
   return rows.flatMap(({ policy, tally }) => {
     const { table = [] } = tally.faults ?? {};
     const faults = TRIAL_FAULTS.filter((name) => table.some(({ fault }) => fault === name));
-    const rank = (counts: readonly FaultCount[]): number =>
-      counts.some(({ failed }) => failed > 0) ? 0 : counts.some(({ warned }) => warned > 0) ? 1 : 2;
-    const requests = [...groupBy(table, ({ request }) => request)].sort(([, a], [, b]) => rank(a) - rank(b));
+    const requests = [...groupBy(table, ({ request }) => request)].sort(
+      ([, a], [, b]) => severityOf(b) - severityOf(a),
+    );
     const own = requests.map(([request, counts]) => ({
       request,
       cells: faults.map((name) => counts.find(({ fault }) => fault === name)),
@@ -38,22 +46,16 @@ export function faultTablesOf(rows: readonly CampaignRow[]): FaultTable[] {
 }
 
 /** Formats a cell as passed/tried, such as `3/4 !`, where `!` marks a failure and `?` a warning. */
-export function faultCellText(count: Pick<FaultCount, "held" | "warned" | "failed"> | undefined): string {
+export function faultCellText(count: Counts | undefined): string {
   if (count === undefined) return "-";
   const { held, warned, failed } = count;
-  return `${held}/${held + warned + failed}${failed > 0 ? " !" : warned > 0 ? " ?" : ""}`;
+  return `${held}/${held + warned + failed}${["", " ?", " !"][severityOf([count])]}`;
 }
 
 export function renderFaultTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[] {
   const { style, width } = page;
   const styleOf = (count: FaultCount | undefined) =>
-    count === undefined
-      ? style.faint
-      : count.failed > 0
-        ? style.bad
-        : count.warned > 0
-          ? style.notable
-          : undefined;
+    count === undefined ? style.faint : [undefined, style.notable, style.bad][severityOf([count])];
   return faultTablesOf(rows).flatMap(({ subject, faults, rows: all }, _, tables) => {
     const shown = isFull ? all : all.slice(0, ROWS_MAX);
     const lines = shown.map(({ request, cells }) => [

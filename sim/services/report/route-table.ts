@@ -3,7 +3,7 @@ import { mergeRoutes, type Route } from "../../engine/contract/tested.ts";
 import type { FaultCount, RaceCount, TrialFault } from "../../campaign/trials/trials.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { trialCountsOf } from "../../campaign/trials/trial-tally.ts";
-import { faultTablesOf } from "./fault-table.ts";
+import { faultTablesOf, severityOf } from "./fault-table.ts";
 
 export interface RouteRow {
   readonly request: string;
@@ -58,12 +58,6 @@ function problemOf(route: Route | undefined, skipped: string | null): string {
 
 function rankOf({ problem, races, scaleOut, cells }: RouteRow): number {
   const counts = [races, scaleOut, ...cells].flatMap((each) => each ?? []);
-  const tests = [
-    counts.some(({ failed }) => failed > 0),
-    counts.some(({ warned }) => warned > 0),
-    counts.length > 0,
-    problem === null,
-    true,
-  ];
-  return tests.indexOf(true);
+  if (counts.length > 0) return 2 - severityOf(counts);
+  return problem === null ? 3 : 4;
 }

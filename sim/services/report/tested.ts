@@ -25,13 +25,13 @@ export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
     const others = mergeRoutes(own.flatMap(({ tally }) => tally.routes ?? [])).filter(
       (each) => !each.hasWorked,
     );
-    const rejectedInSurvey = new Set(
+    const neverAccepted = new Set(
       own
         .flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? [])
         .flatMap(({ request, why }) => (why.startsWith("never accepted") ? request : [])),
     );
     const neverWorked = others.flatMap(({ request, refusals }) =>
-      refusals.length > 0 || rejectedInSurvey.has(request) ? request : [],
+      refusals.length > 0 || neverAccepted.has(request) ? request : [],
     );
     const neverSent = others.flatMap(({ request }) => (neverWorked.includes(request) ? [] : request));
     const kinds = [
@@ -146,7 +146,7 @@ function linesOf<T extends { readonly policy: string }>(
       if (line !== null) pushTo(subjects, line, subjectName(each.policy));
     }
     return [...subjects].map(([line, names]) =>
-      names.length === all.length ? line : `${line} (${some(names)})`,
+      names.length === all.length ? line : `${line} (${shortList(names)})`,
     );
   });
 }
@@ -190,7 +190,7 @@ const PARTS: readonly Part[] = [
   ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
     `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
     (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
-  ({ neverWorked }) => (neverWorked === undefined ? null : `Never worked: ${some(neverWorked)}`),
+  ({ neverWorked }) => (neverWorked === undefined ? null : `Never worked: ${shortList(neverWorked)}`),
   ({ neverSent }) => (neverSent === undefined ? null : `Never sent: ${withAllWrites(neverSent)}`),
   ...TRIAL_PARTS,
   ({ races }) => untestedPairsLine(races?.table ?? []),
@@ -198,14 +198,18 @@ const PARTS: readonly Part[] = [
     const requests = (scaleOut?.table ?? []).flatMap(({ request, untested }) =>
       untested > 0 ? request : [],
     );
-    return requests.length === 0 ? null : `Not compared on two instances: sequences with ${some(requests)}`;
+    return requests.length === 0
+      ? null
+      : `Not compared on two instances: sequences with ${shortList(requests)}`;
   },
   ({ races, faults }) => {
     const { unreached } = races ?? faults ?? {};
-    return unreached === undefined ? null : `Not reached without faults: the writes at ${some(unreached)}`;
+    return unreached === undefined
+      ? null
+      : `Not reached without faults: the writes at ${shortList(unreached)}`;
   },
   ({ lookedFor, invariants }) =>
-    `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${some(invariants)}`])].join(", ") || "nothing"}`,
+    `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${shortList(invariants)}`])].join(", ") || "nothing"}`,
   ({ notLookedFor, invariants }) =>
     notLookedFor.length === 0
       ? null
@@ -216,17 +220,17 @@ export function untestedPairsLine(table: readonly RaceCount[]): string | null {
   const requests = table.filter(({ untested }) => untested > 0).map(({ request }) => request);
   return requests.length === 0
     ? null
-    : `Not tried: pairs with ${some(requests)} that never overlapped, or whose sequential orders fail or give different responses when repeated`;
+    : `Not tried: pairs with ${shortList(requests)} that never overlapped, or whose sequential orders fail or give different responses when repeated`;
 }
 
 /** Shortens a list of requests by dropping only reads, because any write might be the one that a pull request added. */
 function withAllWrites(requests: readonly string[]): string {
-  if (requests.length <= NAMES_MAX) return some(requests);
+  if (requests.length <= NAMES_MAX) return shortList(requests);
   const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));
-  return some([...new Set([...writes, ...requests])], Math.max(NAMES_MAX, writes.length));
+  return shortList([...new Set([...writes, ...requests])], Math.max(NAMES_MAX, writes.length));
 }
 
-function some(names: readonly string[], countMax = NAMES_MAX): string {
+function shortList(names: readonly string[], countMax = NAMES_MAX): string {
   const rest = names.length - countMax;
   return names.slice(0, countMax).join(", ") + (rest > 0 ? ` and ${count(rest)} more` : "");
 }

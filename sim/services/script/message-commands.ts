@@ -15,7 +15,7 @@ import type { ProgramTraffic } from "./program-traffic.ts";
 type ProcessCommand = "disconnect" | "signal" | "restart";
 type WaitCommand = "waitForMessage" | "waitForLog";
 
-interface Context extends ScriptRun {
+interface MessageCommandContext extends ScriptRun {
   readonly base: BaseSim;
   readonly host: ServiceHost;
   readonly traffic: ProgramTraffic;
@@ -23,7 +23,7 @@ interface Context extends ScriptRun {
 
 const STOPPING_SIGNALS: ReadonlySet<string> = new Set(["SIGSTOP", "SIGTSTP", "SIGTTIN", "SIGTTOU"]);
 
-export function createMessageCommands(context: Context): MessageSim {
+export function createMessageCommands(context: MessageCommandContext): MessageSim {
   return { ...selectingCommands(context), ...waitCommands(context), ...processCommands(context) };
 }
 
@@ -40,7 +40,7 @@ function matcherOf(method: string, matching: RegExp | string): (text: string) =>
 const patternText = (matching: RegExp | string): string =>
   typeof matching === "string" ? JSON.stringify(matching) : String(matching);
 
-function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | WaitCommand> {
+function selectingCommands(context: MessageCommandContext): Omit<MessageSim, ProcessCommand | WaitCommand> {
   const { base, simulation, loop, faults, traffic } = context;
   const { kernel, plan } = simulation;
 
@@ -116,7 +116,12 @@ function selectingCommands(context: Context): Omit<MessageSim, ProcessCommand | 
   };
 }
 
-function waitCommands({ simulation, loop, calls, traffic }: Context): Pick<MessageSim, WaitCommand> {
+function waitCommands({
+  simulation,
+  loop,
+  calls,
+  traffic,
+}: MessageCommandContext): Pick<MessageSim, WaitCommand> {
   const { machines } = simulation.plan.cluster;
 
   /** @param listen subscribes `offer` to the text of each message or log line, and returns a function that unsubscribes */
@@ -176,7 +181,12 @@ function waitCommands({ simulation, loop, calls, traffic }: Context): Pick<Messa
   return commands;
 }
 
-function processCommands({ base, simulation, faults, host }: Context): Pick<MessageSim, ProcessCommand> {
+function processCommands({
+  base,
+  simulation,
+  faults,
+  host,
+}: MessageCommandContext): Pick<MessageSim, ProcessCommand> {
   const { world, plan } = simulation;
 
   /** Injects an instantaneous fault. @param act applies the fault, and returns whether it had any effect */

@@ -2,6 +2,7 @@
  * Implements `sim.fetch`. The `clients` machine sends the request with its own `fetch`, and the script gets a separate
  * `Response`. Only bytes pass between them, because neither may run code while the other is running.
  */
+import { tryJson } from "../../engine/text/try-json.ts";
 import type { ScriptCall, Settled } from "../../campaign/script/script-calls.ts";
 import type { ScriptRun } from "../../campaign/script/script-target.ts";
 import type { Data } from "../../engine/contract/history.ts";
@@ -53,7 +54,7 @@ export function createFetch(
       isRead: request.method === "GET",
       isSystemError: (error) => error instanceof TypeError,
       send: (done, { tracked }) =>
-        void new Exchange(run, request, (settled) => done(noted(settled))).start(clients, {
+        void new ScriptFetch(run, request, (settled) => done(noted(settled))).start(clients, {
           machine,
           tracked,
         }),
@@ -71,7 +72,7 @@ function machineAt({ world }: Simulation, host: string): string {
   throw new RangeError(`sim.fetch: the host of the URL: ${unknownName("machines", host, machines)}`);
 }
 
-class Exchange {
+class ScriptFetch {
   private readonly run: ScriptRun;
   private readonly request: Request;
   private readonly done: (settled: Settled) => void;
@@ -220,9 +221,6 @@ function withFields(response: Response, fields: object): Response {
 }
 
 function dataOf(text: string, headers: Headers): Data {
-  try {
-    return /\bjson\b/.test(headers.get("content-type") ?? "") ? (JSON.parse(text) as Data) : text;
-  } catch {
-    return text;
-  }
+  const json = /\bjson\b/.test(headers.get("content-type") ?? "") ? tryJson(text) : undefined;
+  return json === undefined ? text : (json as Data);
 }

@@ -31,6 +31,11 @@ const AT_ANY_TIME: readonly Probe[] = [
     "require('stream').setDefaultHighWaterMark(false, 77)",
     "new (require('stream').Readable)().readableHighWaterMark",
   ],
+  [
+    "require('net').setDefaultAutoSelectFamilyAttemptTimeout(77)",
+    "require('net').getDefaultAutoSelectFamilyAttemptTimeout()",
+  ],
+  ["require('net').setDefaultAutoSelectFamily(false)", "require('net').getDefaultAutoSelectFamily() || 77"],
   ["Object.defineProperty(String.prototype, 'red', { get: () => 77 })", "''.red"],
   ["globalThis.Blob = 77", "Blob"],
   ["global.own = 77", "typeof own === 'number' && own"],

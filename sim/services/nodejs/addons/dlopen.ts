@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeSync } from "node:fs";
 import { resolve } from "node:path/posix";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { createBetterSqlite, isBetterSqlite } from "../sqlite/bindings.ts";
 import { createSqlite3, isSqlite3 } from "../sqlite/sqlite3.ts";
@@ -52,12 +53,10 @@ function crashOf(file: string): string | undefined {
 }
 
 function load(file: string, flags: readonly number[]): Addon {
-  const addon: Addon = addons.get(file) ?? { exports: {}, imports: null };
-  if (addons.has(file)) return addon;
+  const addon: Addon = { exports: {}, imports: null };
   noteInput(file);
   // Programs pass Linux flag values, so drop them on other platforms.
   process.dlopen(addon, hostPath(file), ...(process.platform === "linux" ? flags : []));
-  addons.set(file, addon);
   return addon;
 }
 
@@ -83,7 +82,7 @@ export function createDlopen(instance: ProgramInstance) {
       const hint = `loading it crashes Node.js ${process.versions.node} (${crashes.get(file)}); use the version of Node.js that its package asks for, or rebuild it`;
       instance.refuse(new UnsimulatedError(`the native addon ${name}`, hint));
     }
-    const addon = load(file, flags);
+    const addon = memoized(addons, file, () => load(file, flags));
     if (isBetterSqlite(addon.exports))
       return void (module.exports = createBetterSqlite(instance, addon.exports));
     if (isSqlite3(addon.exports)) return void (module.exports = createSqlite3(instance, file, addon.exports));

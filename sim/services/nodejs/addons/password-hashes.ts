@@ -46,17 +46,28 @@ export function withMemo(
       if (member.startsWith("encrypt") && typeof password === "string" && BCRYPT_HASH.test(String(value)))
         memo.set(keyOf(member.replace("encrypt", "compare"), password, value) as string, true);
     }
-    if (callback !== null) {
-      return call(...inputs, (...results: unknown[]) => {
-        if (results[0] === undefined) keep(results[1]);
-        return callback(...results);
-      });
-    }
-    const result = call(...args);
-    if (isPromise(result)) result.then(keep, () => {});
-    else keep(result);
-    return result;
+    return callAndObserve(call, args, (error, value) => void (error === undefined && keep(value)));
   };
+}
+
+/** Calls an addon function and reports its result, whether that arrives by callback, by promise or synchronously. */
+function callAndObserve(
+  call: Native,
+  args: readonly unknown[],
+  observe: (error: unknown, value: unknown) => void,
+): unknown {
+  const callback = args.at(-1);
+  if (typeof callback === "function") {
+    return call(...args.slice(0, -1), (...results: unknown[]) => {
+      observe(results[0], results[1]);
+      return (callback as Native)(...results);
+    });
+  }
+  const result = call(...args);
+  const succeeded = (value: unknown): void => observe(undefined, value);
+  if (isPromise(result)) result.then(succeeded, () => {});
+  else succeeded(result);
+  return result;
 }
 
 /** Wraps a hash function so that it reports each password and its hash to `noteHash`. */
@@ -64,18 +75,8 @@ export function withHashNote(name: string, member: string, call: Native): Native
   if (!areHashesWatched() || !PURE.some(([file]) => file.test(name)) || !/^(?:encrypt|hash)/.test(member))
     return call;
   return (...args) => {
-    const [first, last] = [args[0], args.at(-1)];
     // The `argon2` addon takes one options object, which contains the password.
-    const note = (hash: unknown): void =>
-      noteHash([(Object(first) as { password?: unknown }).password ?? first], hash);
-    if (typeof last === "function")
-      return call(...args.slice(0, -1), (...results: unknown[]) => {
-        note(results[1]);
-        return (last as Native)(...results);
-      });
-    const result = call(...args);
-    if (isPromise(result)) result.then(note, () => {});
-    else note(result);
-    return result;
+    const password = (Object(args[0]) as { password?: unknown }).password ?? args[0];
+    return callAndObserve(call, args, (_error, hash) => noteHash([password], hash));
   };
 }

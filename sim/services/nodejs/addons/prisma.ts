@@ -2,10 +2,10 @@
  * Prisma 5 and 6 use a native query engine, which opens real connections. They also ship a WebAssembly build that sends SQL
  * through a driver adapter. This module makes every `PrismaClient` use that build and an adapter.
  */
-import type { existsSync, readFileSync } from "node:fs";
 import { dirname, join, resolve } from "node:path/posix";
 import { parse } from "dotenv";
-import { type ProgramInstance, runningInstance } from "../program-instance.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
+import { fsOf, type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { packageFolders } from "../program/resolve/packages.ts";
 import { resolveInProject } from "../program/resolve/resolve.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
@@ -149,7 +149,7 @@ function loadEnvFiles(
   { dirname: folder = "", relativeEnvPaths = {} }: Config,
 ): void {
   const { env } = instance;
-  const fs = instance.builtIn("fs") as { existsSync: typeof existsSync; readFileSync: typeof readFileSync };
+  const fs = fsOf(instance);
   for (const file of Object.values(relativeEnvPaths).flatMap((path) => (path ? resolve(folder, path) : []))) {
     for (const [name, value] of Object.entries(
       fs.existsSync(file) ? parse(fs.readFileSync(file, "utf8")) : {},
@@ -172,17 +172,12 @@ const engines = new Map<string, object>();
 
 function compiledEngine(stem: string): object {
   const file = inputExists(`${stem}.wasm`) ? `${stem}.wasm` : `${stem}.wasm-base64.js`;
-  if (!engines.has(file)) {
+  return memoized(engines, file, () => {
     const bytes = readInput(file);
     const { Module } = createWebAssembly() as { Module: new (bytes: Uint8Array) => object };
-    engines.set(
-      file,
-      new Module(
-        file.endsWith(".wasm") ? bytes : Buffer.from(bytes.toString("latin1").split('"')[1] ?? "", "base64"),
-      ),
-    );
-  }
-  return engines.get(file) as object;
+    if (file.endsWith(".wasm")) return new Module(bytes);
+    return new Module(Buffer.from(bytes.toString("latin1").split('"')[1] ?? "", "base64"));
+  });
 }
 
 export const isPrismaRuntime = (file: string): boolean => file.endsWith("/runtime/library.js");

@@ -1,8 +1,7 @@
 /** Makes sharp use the simulated disk. Its libvips library would open real files by path, so it is given buffers instead. */
-import type fs from "node:fs";
 import { extname } from "node:path/posix";
 import { isLikeMachine } from "../host/binaries.ts";
-import type { ProgramInstance } from "../program-instance.ts";
+import { fsOf, type ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 
 type Options = Readonly<Record<string, unknown>>;
@@ -31,7 +30,7 @@ const FORMATS: Readonly<Record<string, string>> = {
 export const isSharp = (exports: object): boolean => "libvipsVersion" in exports && "pipeline" in exports;
 
 export function useMachineFiles(instance: ProgramInstance, sharp: object): void {
-  const files = instance.builtIn("fs") as typeof fs;
+  const files = fsOf(instance);
 
   /** Replaces each input file path with the file's contents. Recurses because inputs can be nested, as in `composite`. */
   function withBytes(value: unknown): unknown {

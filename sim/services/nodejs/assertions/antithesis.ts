@@ -4,6 +4,7 @@
  */
 import { StringDecoder } from "node:string_decoder";
 import { z } from "zod";
+import { tryJson } from "../../../engine/text/try-json.ts";
 import { statusOf } from "./reporter.ts";
 import type { ReportSink } from "../program-instance.ts";
 
@@ -36,7 +37,7 @@ export function createCapture(reporter: ReportSink): (bytes: Uint8Array) => void
     lines[0] = rest + lines[0];
     rest = lines.pop() ?? "";
     // Accept complete JSON without a trailing newline. Otherwise a failed assertion on the last line would be missed.
-    if (rest.endsWith("}") && parseJson(rest) !== undefined) {
+    if (rest.endsWith("}") && tryJson(rest) !== undefined) {
       lines.push(rest);
       rest = "";
     }
@@ -45,7 +46,7 @@ export function createCapture(reporter: ReportSink): (bytes: Uint8Array) => void
 }
 
 function readLine(line: string, reporter: ReportSink): void {
-  const { data, error } = lineSchema.safeParse(parseJson(line));
+  const { data, error } = lineSchema.safeParse(tryJson(line));
   const [issue] = error?.issues ?? [];
   if (issue !== undefined) {
     const problem =
@@ -69,12 +70,4 @@ function readLine(line: string, reporter: ReportSink): void {
   const locate = (): string | undefined => (file === "" ? undefined : `${file}:${begin_line}`);
   if (hit) reporter.report(kind, name, statusOf(kind, condition), details ?? undefined, locate);
   else if (must_hit) reporter.report(kind, name, "declared");
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -1,7 +1,7 @@
 /** `node:dgram` for a simulated program. It uses Node's real socket class with a simulated handle. */
 import dgram from "node:dgram";
 import { changedModule } from "../changed-module.ts";
-import { setOwner } from "../internals.ts";
+import { hiddenOf, setOwner } from "../internals.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { UdpHandle } from "./udp-handle.ts";
 
@@ -15,12 +15,9 @@ interface State {
   handle: NativeHandle | null;
 }
 
-const STATE = "state symbol";
-
 export function createDgram(instance: ProgramInstance): typeof dgram {
   function withHandle(socket: dgram.Socket): dgram.Socket {
-    const symbol = Object.getOwnPropertySymbols(socket).find(({ description }) => description === STATE);
-    const state = (socket as unknown as Record<symbol, State>)[symbol as symbol] as State;
+    const state = hiddenOf<State>(socket, "state symbol");
     const { handle: native } = state;
     // An abort signal may already have closed the socket.
     if (native === null) return socket;

@@ -20,12 +20,12 @@ export interface Receiver {
 const BROADCAST = "255.255.255.255";
 const FREE_PORTS = { first: 49_152, count: 16_384 };
 
-export const isGroup = (address: string): boolean =>
+export const isMulticast = (address: string): boolean =>
   isIP(address) > 0 && /^(?:22[4-9]|23\d)\.|^ff/i.test(address);
 
-export class Exchange {
+export class UdpRouter {
   private readonly instance: ProgramInstance;
-  private readonly receivers = new Set<Receiver>();
+  readonly receivers = new Set<Receiver>();
 
   constructor(instance: ProgramInstance) {
     this.instance = instance;
@@ -37,27 +37,19 @@ export class Exchange {
 
   /** @returns the port to bind, or an error code */
   findPort({ address, port }: SocketAddress, isSharing: boolean): number | SystemProblem {
-    if (!isGroup(address) && !isOfMachine(address, this.instance.machine.sockets.address))
+    if (!isMulticast(address) && !isOfMachine(address, this.instance.machine.sockets.address))
       return "EADDRNOTAVAIL";
     if (port === 0) return this.freePort();
     const isTaken = [...this.receivers].some(
       ({ at, isSharing: isShared }) =>
-        at.port === port && !(isShared && isSharing) && meets(at.address, address),
+        at.port === port && !(isShared && isSharing) && addressesOverlap(at.address, address),
     );
     return isTaken ? "EADDRINUSE" : port;
   }
 
-  add(receiver: Receiver): void {
-    this.receivers.add(receiver);
-  }
-
-  remove(receiver: Receiver): void {
-    this.receivers.delete(receiver);
-  }
-
   send(from: SocketAddress, to: SocketAddress, bytes: Uint8Array): void {
     const { network, sockets } = this.instance.machine;
-    const isForAll = to.address === BROADCAST || isGroup(to.address);
+    const isForAll = to.address === BROADCAST || isMulticast(to.address);
     const address = isForAll ? to.address : targetOf(to.address);
     // As on a real network, a datagram to an unknown address is dropped silently.
     if (address === null) return;
@@ -70,7 +62,8 @@ export class Exchange {
       bytes,
     });
     const name = sockets.nameOf?.(address) ?? null;
-    const machines = isForAll ? [network.self, ...network.peers] : isOwn ? [network.self] : [name];
+    const receiver = isOwn ? network.self : name;
+    const machines = isForAll ? [network.self, ...network.peers] : [receiver];
     for (const machine of machines) if (machine !== null) network.send(machine, frame);
   }
 
@@ -78,12 +71,12 @@ export class Exchange {
     const { address, port } = packet.to;
     for (const receiver of this.receivers) {
       if (receiver.at.port !== port) continue;
-      const isMeant = isGroup(address)
+      const isMeant = isMulticast(address)
         ? receiver.groups.has(address)
-        : address === BROADCAST || meets(receiver.at.address, address);
+        : address === BROADCAST || addressesOverlap(receiver.at.address, address);
       if (!isMeant) continue;
       receiver.receive(packet);
-      if (!isGroup(address) && address !== BROADCAST) return;
+      if (!isMulticast(address) && address !== BROADCAST) return;
     }
   }
 
@@ -95,12 +88,12 @@ export class Exchange {
   }
 }
 
-function meets(one: string, other: string): boolean {
+function addressesOverlap(one: string, other: string): boolean {
   return one === other || [one, other].some((each) => each === ANY || each === ANY_6);
 }
 
-const exchanges = new WeakMap<ProgramInstance, Exchange>();
+const exchanges = new WeakMap<ProgramInstance, UdpRouter>();
 
-export function exchangeOf(instance: ProgramInstance): Exchange {
-  return memoized(exchanges, instance, () => new Exchange(instance));
+export function udpRouterOf(instance: ProgramInstance): UdpRouter {
+  return memoized(exchanges, instance, () => new UdpRouter(instance));
 }

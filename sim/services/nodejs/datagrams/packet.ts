@@ -31,16 +31,11 @@ function sumOf(frame: Buffer): number {
 export function decodePacket(frame: Uint8Array): Packet | null {
   const buffer = Buffer.from(frame);
   if (buffer.readUInt32BE(SUM_AT) !== sumOf(buffer)) return null;
-  const [fromPort, toPort, fromEnd, end] = [0, 2, 4, 6].map((at) => buffer.readUInt16BE(at)) as [
-    number,
-    number,
-    number,
-    number,
-  ];
+  const [fromEnd, end] = [buffer.readUInt16BE(4), buffer.readUInt16BE(6)];
   const addresses = buffer.toString("latin1", HEAD_BYTES, HEAD_BYTES + end);
   return {
-    from: { address: addresses.slice(0, fromEnd), port: fromPort },
-    to: { address: addresses.slice(fromEnd), port: toPort },
+    from: { address: addresses.slice(0, fromEnd), port: buffer.readUInt16BE(0) },
+    to: { address: addresses.slice(fromEnd), port: buffer.readUInt16BE(2) },
     bytes: buffer.subarray(HEAD_BYTES + end),
   };
 }

@@ -6,7 +6,7 @@ import { Hold, Holder } from "../../../engine/nodejs/hold.ts";
 import { type ProgramInstance, rootOf } from "../program-instance.ts";
 import { ANY, ANY_6, describeEnd, type NamedEnd } from "../net/addresses.ts";
 import { statusOf } from "../net/system-errors.ts";
-import { type Exchange, exchangeOf, isGroup, type Receiver } from "./exchange.ts";
+import { type UdpRouter, udpRouterOf, isMulticast, type Receiver } from "./exchange.ts";
 import type { Packet } from "./packet.ts";
 
 /** The maximum payload of a UDP datagram. */
@@ -30,7 +30,7 @@ export class UdpHandle extends Holder implements Receiver {
   at: SocketAddress = { address: ANY, port: 0 };
   isSharing = false;
   readonly groups = new Set<string>();
-  private readonly exchange: Exchange;
+  private readonly exchange: UdpRouter;
   private readonly instance: ProgramInstance;
   protected readonly hold: Hold;
   private readonly context = new AsyncResource("UDPWRAP");
@@ -41,8 +41,8 @@ export class UdpHandle extends Holder implements Receiver {
   constructor(instance: ProgramInstance) {
     super();
     this.instance = instance;
-    this.exchange = exchangeOf(rootOf(instance));
-    if (instance.parent !== null) instance.atEnd(() => this.exchange.remove(this));
+    this.exchange = udpRouterOf(rootOf(instance));
+    if (instance.parent !== null) instance.atEnd(() => this.exchange.receivers.delete(this));
     this.hold = new Hold(instance, "UDPWRAP");
   }
 
@@ -53,7 +53,7 @@ export class UdpHandle extends Holder implements Receiver {
     const found = this.exchange.findPort({ address, port }, this.isSharing);
     if (typeof found === "string") return statusOf(found);
     this.at = { address, port: found };
-    this.exchange.add(this);
+    this.exchange.receivers.add(this);
     return 0;
   }
 
@@ -102,7 +102,7 @@ export class UdpHandle extends Holder implements Receiver {
   }
 
   close(): void {
-    this.exchange.remove(this);
+    this.exchange.receivers.delete(this);
     this.hold.end();
   }
 
@@ -136,18 +136,18 @@ export class UdpHandle extends Holder implements Receiver {
 
   setMulticastInterface(address: string): number {
     if (this.at.port === 0) return statusOf("EBADF");
-    return isIP(address) > 0 && !isGroup(address) ? 0 : statusOf("EINVAL");
+    return isIP(address) > 0 && !isMulticast(address) ? 0 : statusOf("EINVAL");
   }
 
   addMembership(group: string): number {
-    if (!isGroup(group)) return statusOf("EINVAL");
+    if (!isMulticast(group)) return statusOf("EINVAL");
     if (this.groups.has(group)) return statusOf("EADDRINUSE");
     this.groups.add(group);
     return 0;
   }
 
   dropMembership(group: string): number {
-    if (!isGroup(group)) return statusOf("EINVAL");
+    if (!isMulticast(group)) return statusOf("EINVAL");
     return this.groups.delete(group) ? 0 : statusOf("EADDRNOTAVAIL");
   }
 
@@ -171,8 +171,9 @@ export class UdpHandle extends Holder implements Receiver {
       return undefined;
     }
     const [send, receive] = this.bufferBytes;
-    if (size > 0) this.bufferBytes = isReceiving ? [send, 2 * size] : [2 * size, receive];
-    return size > 0 ? size : isReceiving ? receive : send;
+    if (!(size > 0)) return isReceiving ? receive : send;
+    this.bufferBytes = isReceiving ? [send, 2 * size] : [2 * size, receive];
+    return size;
   }
 
   getSendQueueSize(): number {

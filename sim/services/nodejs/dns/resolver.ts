@@ -4,19 +4,33 @@
  */
 import dns from "node:dns";
 import { isIP } from "node:net";
+import { AsyncResource } from "node:async_hooks";
 import type { SocketProblem } from "../../../engine/world/sockets/port.ts";
+import { LOOPBACK } from "../net/addresses.ts";
+import type { ProgramInstance } from "../program-instance.ts";
 import { osConstants } from "../host/constants.ts";
 
-export type Ask = (
+/** Looks up a host name in the simulated network, and keeps the program from exiting until the callback has run. */
+export function lookUpHost(
+  instance: ProgramInstance,
   host: string,
   callback: (problem: SocketProblem | null, addresses: readonly string[]) => void,
-) => void;
+): void {
+  const context = new AsyncResource("GETADDRINFOREQWRAP");
+  instance.hold(1, "GetAddrInfoReqWrap");
+  instance.machine.sockets.lookup(host, (problem, addresses) => {
+    instance.enter(() => {
+      instance.hold(-1, "GetAddrInfoReqWrap");
+      callback(problem, addresses);
+    }, context);
+  });
+}
 
-/** Returns the name of the machine that has an address. */
-type NameOf = (address: string) => string | null;
+export const machineNameOf = ({ machine }: ProgramInstance, address: string): string | null =>
+  machine.sockets.nameOf?.(address) ?? null;
 
 /** The request object that Node's resolver creates for a DNS query. */
-interface Question {
+interface QueryRequest {
   /** @param problem a resolver error code, such as `ENOTFOUND`, or null on success */
   oncomplete(problem: string | null, records?: readonly unknown[], ttls?: readonly number[]): void;
 }
@@ -24,29 +38,26 @@ interface Question {
 type Server = readonly [family: number, address: string, port: number];
 
 /** The names of the query methods of Node's native DNS handle, except the reverse lookup `getHostByAddr`. */
-const QUESTIONS =
+const QUERY_METHODS =
   "queryA queryAaaa queryAny queryCaa queryCname queryMx queryNaptr queryNs queryPtr querySoa querySrv queryTlsa queryTxt";
 const TTL_S = 30;
 /** Node's error number for calling `setServers` while a query is pending. */
 const PENDING = -1000;
 const DNS_PORT = 53;
-const LOOPBACK = "127.0.0.1";
 
-type Query = (question: Question, host: string) => number;
+type Query = (request: QueryRequest, host: string) => number;
 
 /** Replaces the native handle through which a `dns.Resolver` queries its servers. */
 class Channel {
-  private readonly ask: Ask;
-  private readonly nameOf: NameOf;
-  private readonly pending = new Set<Question>();
+  readonly #instance: ProgramInstance;
+  private readonly pending = new Set<QueryRequest>();
   private servers: readonly Server[] = [[4, LOOPBACK, DNS_PORT]];
   readonly setLocalAddress: NativeChannel["setLocalAddress"];
 
-  constructor(ask: Ask, nameOf: NameOf, native: NativeChannel) {
-    this.ask = ask;
-    this.nameOf = nameOf;
+  constructor(instance: ProgramInstance, native: NativeChannel) {
+    this.#instance = instance;
     this.setLocalAddress = (...addresses) => native.setLocalAddress(...addresses);
-    const queries = QUESTIONS.split(" ").map((name) => [name, this.queryFor(name)]);
+    const queries = QUERY_METHODS.split(" ").map((name) => [name, this.queryFor(name)]);
     Object.assign(this, Object.fromEntries(queries));
   }
 
@@ -61,37 +72,35 @@ class Channel {
   }
 
   cancel(): void {
-    for (const question of this.pending) {
-      this.pending.delete(question);
-      process.nextTick(() => question.oncomplete("ECANCELLED"));
+    for (const request of this.pending) {
+      this.pending.delete(request);
+      process.nextTick(() => request.oncomplete("ECANCELLED"));
     }
   }
 
-  getHostByAddr(question: Question, address: string): number {
+  getHostByAddr(request: QueryRequest, address: string): number {
     if (isIP(address) === 0) return -osConstants.errno.EINVAL;
     process.nextTick(() => {
-      const name = this.nameOf(address);
-      if (name === null) question.oncomplete("ENOTFOUND");
-      else question.oncomplete(null, [name]);
+      const name = machineNameOf(this.#instance, address);
+      if (name === null) request.oncomplete("ENOTFOUND");
+      else request.oncomplete(null, [name]);
     });
     return 0;
   }
 
   private queryFor(name: string): Query {
-    return (question, host) => {
-      this.pending.add(question);
-      this.ask(host, (problem, found) => {
-        if (!this.pending.delete(question)) return;
-        const code = problem === "EAI_AGAIN" ? "ETIMEOUT" : isIP(host) > 0 ? "ENOTFOUND" : problem;
+    return (request, host) => {
+      this.pending.add(request);
+      lookUpHost(this.#instance, host, (problem, found) => {
+        if (!this.pending.delete(request)) return;
+        if (problem === "EAI_AGAIN") return request.oncomplete("ETIMEOUT");
+        if (isIP(host) > 0) return request.oncomplete("ENOTFOUND");
+        if (problem !== null) return request.oncomplete(problem);
         const ttls = found.map(() => TTL_S);
-        if (code !== null) question.oncomplete(code);
-        else if (name === "queryA") question.oncomplete(null, [...found], ttls);
-        else if (name !== "queryAny") question.oncomplete("ENODATA");
-        else
-          question.oncomplete(
-            null,
-            found.map((address) => ({ type: "A", address, ttl: TTL_S })),
-          );
+        const records = found.map((address) => ({ type: "A", address, ttl: TTL_S }));
+        if (name === "queryA") request.oncomplete(null, [...found], ttls);
+        else if (name === "queryAny") request.oncomplete(null, records);
+        else request.oncomplete("ENODATA");
       });
       return 0;
     };
@@ -106,14 +115,9 @@ interface NativeChannel {
 type Functions = Record<string, (...args: readonly unknown[]) => unknown>;
 type ResolverClass = new (options?: dns.ResolverOptions) => object;
 
-export interface Resolving {
-  readonly callbacks: Readonly<Record<string, unknown>>;
-  readonly promises: Readonly<Record<string, unknown>>;
-}
-
-export function createResolving(ask: Ask, nameOf: NameOf): Resolving {
-  const callbacks = createPart(ask, nameOf, dns, dns.Resolver);
-  const promises = createPart(ask, nameOf, dns.promises, dns.promises.Resolver);
+export function createResolving(instance: ProgramInstance) {
+  const callbacks = createPart(instance, dns, dns.Resolver);
+  const promises = createPart(instance, dns.promises, dns.promises.Resolver);
   const setServers = (servers: readonly string[]): void => {
     callbacks.setServers(servers);
     promises.setServers(servers);
@@ -122,14 +126,14 @@ export function createResolving(ask: Ask, nameOf: NameOf): Resolving {
 }
 
 /** Creates a simulated `Resolver` class, and the module-level functions that call the default resolver. */
-function createPart(ask: Ask, nameOf: NameOf, module: object, Original: ResolverClass) {
+function createPart(instance: ProgramInstance, module: object, Original: ResolverClass) {
   class Resolver extends Original {
     declare _handle: object;
 
     constructor(options?: dns.ResolverOptions) {
       super(options);
       const { _handle: native } = this as unknown as { readonly _handle: NativeChannel };
-      this._handle = new Channel(ask, nameOf, native);
+      this._handle = new Channel(instance, native);
     }
   }
   const create = (): Functions => new Resolver() as unknown as Functions;

@@ -1,7 +1,9 @@
 /** Simulates `dns.lookupService`, which maps an address to a host name and a port to a service name. */
 import dns from "node:dns";
 import { isIP } from "node:net";
-import { statusOf } from "../net/system-errors.ts";
+import type { ProgramInstance } from "../program-instance.ts";
+import { lookupError } from "../net/system-errors.ts";
+import { machineNameOf } from "./resolver.ts";
 
 type Callback = (error: Error | null, hostname?: string, service?: string) => void;
 
@@ -27,16 +29,13 @@ function isPort(port: unknown): boolean {
 
 type Real = (...args: readonly unknown[]) => object;
 
-export interface ServiceLookup {
-  readonly lookupService: Real;
-  readonly lookupServiceLater: Real;
-}
-
-export function createServiceLookup(nameOf: (address: string) => string | null): ServiceLookup {
+export function createServiceLookup(
+  instance: ProgramInstance,
+): Record<"lookupService" | "lookupServiceLater", Real> {
   function find(address: string, port: number, callback: Callback): void {
-    const hostname = nameOf(address);
+    const hostname = machineNameOf(instance, address);
     process.nextTick(() => {
-      if (hostname === null) callback(unknown(address));
+      if (hostname === null) callback(lookupError("getnameinfo", "ENOTFOUND", address));
       else callback(null, hostname, SERVICES[port] ?? String(port));
     });
   }
@@ -45,7 +44,7 @@ export function createServiceLookup(nameOf: (address: string) => string | null):
     lookupService(...args) {
       const [address, port, callback] = args;
       // Pass invalid arguments to Node, so that it throws its usual errors.
-      if (args.length !== 3 || !isKnowable(address, port) || typeof callback !== "function") {
+      if (args.length !== 3 || !isValidAddress(address, port) || typeof callback !== "function") {
         return (dns.lookupService as unknown as Real)(...args);
       }
       find(address as string, Number(port), callback as Callback);
@@ -53,7 +52,7 @@ export function createServiceLookup(nameOf: (address: string) => string | null):
     },
     lookupServiceLater(...args) {
       const [address, port] = args;
-      if (args.length !== 2 || !isKnowable(address, port))
+      if (args.length !== 2 || !isValidAddress(address, port))
         return (dns.promises.lookupService as Real)(...args);
       return new Promise((resolve, reject) => {
         find(address as string, Number(port), (error, hostname, service) => {
@@ -65,13 +64,6 @@ export function createServiceLookup(nameOf: (address: string) => string | null):
   };
 }
 
-function isKnowable(address: unknown, port: unknown): boolean {
+function isValidAddress(address: unknown, port: unknown): boolean {
   return isIP(address as string) > 0 && isPort(port);
-}
-
-function unknown(hostname: string): Error {
-  const syscall = "getnameinfo";
-  const code = "ENOTFOUND";
-  const error = new Error(`${syscall} ${code} ${hostname}`);
-  return Object.assign(error, { errno: statusOf(code), code, syscall, hostname });
 }

@@ -25,11 +25,11 @@ interface Range {
   readonly position?: number | bigint | null;
 }
 
-const ALL_MAY = 0o666;
+const DEFAULT_MODE = 0o666;
 
 export function createByteFunctions(instance: ProgramInstance, files: OpenFiles, streams: StandardStreams) {
   const open = (path: unknown, flags?: string | number, mode?: number | string): number =>
-    STANDARD[pathOf(path)] ?? files.open(pathOf(path), flagsOf(flags), modeOf(mode, ALL_MAY));
+    STANDARD_STREAMS[pathOf(path)] ?? files.open(pathOf(path), flagsOf(flags), modeOf(mode, DEFAULT_MODE));
 
   function close(fd: number): void {
     if (fd > 2) files.close(fd);
@@ -50,20 +50,6 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     }
   }
 
-  /** Parses the offset, length and position of `read` and `write`, given as an options object or as separate arguments. */
-  function partOf(bytes: Uint8Array, given: readonly unknown[]): [part: Uint8Array, position: number | null] {
-    const [first, length, at] = given;
-    const range: Range =
-      typeof first === "object" && first !== null
-        ? first
-        : { offset: first as number, length: length as number, position: at as number };
-    const offset = range.offset ?? 0;
-    const end = offset + (range.length ?? bytes.byteLength - offset);
-    if (offset < 0 || end > bytes.byteLength) throw new RangeError('The value of "length" is out of range.');
-    const part = new Uint8Array(bytes.buffer, bytes.byteOffset + offset, end - offset);
-    return [part, positionOf(range.position)];
-  }
-
   function writeBytes(fd: number, bytes: Uint8Array, position: number | null): number {
     if (fd !== 1 && fd !== 2) {
       const count = files.write(fd, bytes, position);
@@ -74,9 +60,13 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     return bytes.length;
   }
 
+  const fsync = (fd: number): void => fsyncNow(instance, files, fd);
+
   const own = {
     open,
     close,
+    fsync,
+    fdatasync: fsync,
 
     read(fd: number, into: Uint8Array, ...range: readonly unknown[]): number {
       const [part, position] = partOf(into, range);
@@ -153,54 +143,66 @@ export function createByteFunctions(instance: ProgramInstance, files: OpenFiles,
     fchown: (fd: number): void => void files.entryOf(fd, "fchown"),
   };
 
-  /** A synchronous fsync blocks the whole simulated machine until the disk has finished. */
-  function fsync(fd: number): void {
-    if (instance.isOver) return;
-    const entry = files.entryOf(fd, "fsync");
-    const {
-      machine: { disk },
-      watch,
-    } = instance;
-    const endSync = disk.files.beginSync(entry);
-    if (!disk.files.isStrict || fd <= 2 || entry instanceof Device) {
-      endSync(true);
-      return;
-    }
-    const { result, tookUs } = disk.syncNow();
-    if (result === "power-cut") throw new MachineStopped(`${instance.machine.id} has lost power`);
-    watch.skipTo(watch.now().monoMs + tookUs / 1000);
-    endSync(result === "ok");
-    if (result === "failed") throw fileError("EIO", "fsync");
-    instance.machine.hooks.reaches?.(`${entry.kind} sync`);
-  }
+  return own;
+}
 
-  async function syncLater(fd: number): Promise<void> {
-    const { disk } = instance.machine;
-    const entry = files.entryOf(fd, "fsync");
-    const endSync = disk.files.beginSync(entry);
-    try {
-      await disk.sync();
-    } catch {
-      endSync(false);
-      throw fileError("EIO", "fsync");
-    }
+/** A synchronous fsync blocks the whole simulated machine until the disk has finished. */
+function fsyncNow(instance: ProgramInstance, files: OpenFiles, fd: number): void {
+  if (instance.isOver) return;
+  const entry = files.entryOf(fd, "fsync");
+  const { disk } = instance.machine;
+  const endSync = disk.files.beginSync(entry);
+  if (!disk.files.isStrict || fd <= 2 || entry instanceof Device) {
     endSync(true);
-    instance.machine.hooks.reaches?.(`${entry.kind} sync`);
+    return;
   }
+  const { result, tookUs } = disk.syncNow();
+  if (result === "power-cut") throw new MachineStopped(`${instance.machine.id} has lost power`);
+  instance.watch.skipTo(instance.watch.now().monoMs + tookUs / 1000);
+  endSync(result === "ok");
+  if (result === "failed") throw fileError("EIO", "fsync");
+  instance.machine.hooks.reaches?.(`${entry.kind} sync`);
+}
 
-  return { now: { ...own, fsync, fdatasync: fsync }, syncLater };
+export async function fsyncLater(instance: ProgramInstance, files: OpenFiles, fd: number): Promise<void> {
+  const { disk } = instance.machine;
+  const entry = files.entryOf(fd, "fsync");
+  const endSync = disk.files.beginSync(entry);
+  try {
+    await disk.sync();
+  } catch {
+    endSync(false);
+    throw fileError("EIO", "fsync");
+  }
+  endSync(true);
+  instance.machine.hooks.reaches?.(`${entry.kind} sync`);
+}
+
+/** Parses the offset, length and position of `read` and `write`, given as an options object or as separate arguments. */
+function partOf(bytes: Uint8Array, given: readonly unknown[]): [part: Uint8Array, position: number | null] {
+  const [first, length, at] = given;
+  const range: Range =
+    typeof first === "object" && first !== null
+      ? first
+      : { offset: first as number, length: length as number, position: at as number };
+  const offset = range.offset ?? 0;
+  const end = offset + (range.length ?? bytes.byteLength - offset);
+  if (offset < 0 || end > bytes.byteLength) throw new RangeError('The value of "length" is out of range.');
+  const part = new Uint8Array(bytes.buffer, bytes.byteOffset + offset, end - offset);
+  return [part, positionOf(range.position)];
 }
 
 /** Maps the device paths of the standard streams to their file descriptors. Loggers open these paths. */
-const STANDARD: Readonly<Record<string, number>> = { "/dev/stdin": 0, "/dev/stdout": 1, "/dev/stderr": 2 };
+const STANDARD_STREAMS: Readonly<Record<string, number>> = {
+  "/dev/stdin": 0,
+  "/dev/stdout": 1,
+  "/dev/stderr": 2,
+};
 
 const PART_BYTES = 65_536;
 
+/** A missing or negative position means the current file position, which is represented as null. */
 function positionOf(position: unknown): number | null {
-  return typeof position === "number" || typeof position === "bigint" ? numberOf(position) : null;
-}
-
-/** A negative position means the current file position, which is represented as null. */
-function numberOf(position: number | bigint): number | null {
+  if (typeof position !== "number" && typeof position !== "bigint") return null;
   return position < 0 ? null : Number(position);
 }

@@ -84,12 +84,12 @@ export async function cachedResult<T>(
     adopt({ ...found, inputs: asNow(found.inputs) });
     return renewed;
   }
-  const requireRoom = watchForFullDisk();
-  const [result, ownInputs] = await withOwnInputs(renewOrCompute).finally(requireRoom);
-  const standIns = shared.map(() => ({}));
+  const throwIfDiskWasFull = watchForFullDisk();
+  const [result, ownInputs] = await withOwnInputs(renewOrCompute).finally(throwIfDiskWasFull);
+  const placeholders = shared.map(() => ({}));
   let value: unknown;
   try {
-    value = copyOf(result, new Map(shared.map((each, at) => [each, standIns[at]])));
+    value = copyOf(result, new Map(shared.map((each, at) => [each, placeholders[at]])));
   } catch {
     return result;
   }
@@ -99,7 +99,7 @@ export async function cachedResult<T>(
     readFiles: readsFiles ? readFiles : new Set(),
     givenSecrets: readsFiles ? givenSecrets.values : new Set(),
     secrets: readsFiles ? knownSecrets.values : new Set(),
-    result: { value, standIns },
+    result: { value, standIns: placeholders },
   };
   usedEntries.add(entry.id);
   writeEntry(fullKey, entry, {
@@ -116,8 +116,8 @@ function adopt(entry: Entry): void {
 }
 
 function resultIn({ result }: Entry, shared: readonly object[]): unknown {
-  const { value, standIns } = result as { value: unknown; standIns: object[] };
-  return copyOf(value, new Map(standIns.map((standIn, at) => [standIn, shared[at]])));
+  const { value, standIns: placeholders } = result as { value: unknown; standIns: object[] };
+  return copyOf(value, new Map(placeholders.map((placeholder, at) => [placeholder, shared[at]])));
 }
 
 /**

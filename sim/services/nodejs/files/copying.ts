@@ -2,11 +2,12 @@
 import { dirname, join, resolve, sep } from "node:path/posix";
 import { isPromise } from "node:util/types";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
+import { codedError } from "../coded-error.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { pathOf } from "./arguments.ts";
 import { folderError } from "./file-error.ts";
 import type { createNameFunctions } from "./name-functions.ts";
-import type { TreeWalk } from "./tree-walk.ts";
+import { entryOf, type TreeWalk } from "./tree-walk.ts";
 import { osConstants } from "../host/constants.ts";
 
 interface CopyOptions {
@@ -42,8 +43,7 @@ export function createCopying(
     const { recursive = false, force = true, filter, mode } = options;
     if (filter !== undefined && !(yield filter(source, target))) return;
     const entry = walk.entryAt(source, "cp");
-    const place = walk.find(target);
-    const old = typeof place === "string" ? null : place.entry;
+    const old = entryOf(walk.find(target));
     const isFolder = entry instanceof Folder;
     if (old === entry) throw copyError("EINVAL", "src and dest cannot be the same", target);
     if (old !== null && isFolder !== old instanceof Folder) {
@@ -86,7 +86,7 @@ export function createCopying(
         if (!isPromise(step.value)) continue;
         const message =
           'Expected boolean to be returned from the "filter" function but got an instance of Promise.';
-        throw Object.assign(new TypeError(message), { code: "ERR_INVALID_RETURN_VALUE" });
+        throw codedError("ERR_INVALID_RETURN_VALUE", message, TypeError);
       }
     },
 

@@ -1,13 +1,13 @@
 /** The synchronous functions of `node:fs` that read and change metadata. */
 import fs from "node:fs";
 import { join, resolve } from "node:path/posix";
-import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";
+import { Folder } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { modeOf, optionsOf, pathOf, timeOf } from "./arguments.ts";
 import { fileError } from "./file-error.ts";
 import { ProjectFile } from "./project-files.ts";
 import { direntOf, statsOf } from "./stats.ts";
-import { isNothing, type TreeWalk } from "./tree-walk.ts";
+import { entryOf, isNothing, type TreeWalk } from "./tree-walk.ts";
 import { inputExists, realInputPath } from "./inputs.ts";
 import { fsConstants } from "../host/constants.ts";
 
@@ -30,11 +30,6 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
     if (isMissing && options?.throwIfNoEntry === false) return undefined;
     return statsOf(walk.entryAt(name, syscall), options ?? {});
   };
-
-  function entryBelow(folder: string, name: string): Entry | null {
-    const place = walk.find(join(folder, name));
-    return typeof place === "string" ? null : place.entry;
-  }
 
   const utimes = (path: unknown, accessed: unknown, modified: unknown): void => {
     const times = { accessedMs: timeOf(accessed), modifiedMs: timeOf(modified) };
@@ -74,7 +69,7 @@ export function createEntryFunctions(instance: ProgramInstance, walk: TreeWalk) 
         const entry = walk.entryAt(folder, "scandir");
         if (!(entry instanceof Folder)) throw fileError("ENOTDIR", "scandir", folder);
         return walk.list(entry, folder).flatMap((name) => {
-          const inside = withFileTypes || recursive ? entryBelow(folder, name) : null;
+          const inside = withFileTypes || recursive ? entryOf(walk.find(join(folder, name))) : null;
           const seen = withFileTypes && inside !== null ? direntOf(name, folder, inside) : join(prefix, name);
           const isDeep = recursive && inside instanceof Folder;
           return isDeep ? [seen, ...list(join(folder, name), join(prefix, name))] : [seen];

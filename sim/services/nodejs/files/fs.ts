@@ -8,13 +8,13 @@ import { resolve } from "node:path/posix";
 import { promisify } from "node:util";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { changedModule } from "../changed-module.ts";
-import { type ProgramInstance, nextTurn } from "../program-instance.ts";
+import { holdUntilNextTurn, type ProgramInstance } from "../program-instance.ts";
 import { refusal } from "../unsimulated-error.ts";
 import { activeWiretap, type WaitKind } from "../net/wiretap.ts";
 import { afterHold } from "../work/held-work.ts";
 import { isProcessBlocked } from "../workers/atomics.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
-import { type ByteOptions, createByteFunctions, type StandardStreams } from "./byte-functions.ts";
+import { type ByteOptions, createByteFunctions, fsyncLater, type StandardStreams } from "./byte-functions.ts";
 import { checkArguments, refuseMissingCallback } from "./checks.ts";
 import { createCopying } from "./copying.ts";
 import { createEntryFunctions } from "./entry-functions.ts";
@@ -22,7 +22,7 @@ import { fileError, type FileProblem } from "./file-error.ts";
 import { FileHandle } from "./file-handle.ts";
 import { createGlob } from "./glob.ts";
 import { createNameFunctions } from "./name-functions.ts";
-import { createOpenFiles } from "./open-files.ts";
+import { createOpenFiles, type OpenFiles } from "./open-files.ts";
 import { OpenFolder } from "./open-folder.ts";
 import { createTreeWalk } from "./tree-walk.ts";
 import { createPolling } from "./watch-file.ts";
@@ -34,13 +34,13 @@ const WITH_TEXT: ReadonlySet<string> = new Set(["readdir", "readlink", "realpath
 type Work = (...args: readonly unknown[]) => unknown;
 type Later = (...args: readonly unknown[]) => Promise<unknown>;
 type Callback = (error: unknown, ...results: readonly unknown[]) => void;
-type Ask = (args: readonly unknown[], callback: Callback) => void;
+type AsyncOperation = (args: readonly unknown[], callback: Callback) => void;
 
 /** The functions whose callback receives the buffer as well as the byte count. */
 const WITH_BYTES: ReadonlySet<string> = new Set(["read", "readv", "write", "writev"]);
 
 /** The write operations at which a fault can be injected, each with the system call and error code to report. */
-const STEPS: Readonly<Record<string, readonly [string, FileProblem]>> = {
+const FAULTY_WRITES: Readonly<Record<string, readonly [string, FileProblem]>> = {
   open: ["open", "ENOSPC"],
   writeFile: ["open", "ENOSPC"],
   appendFile: ["open", "ENOSPC"],
@@ -58,17 +58,19 @@ const real = fs as unknown as Readonly<Record<string, Work>>;
 
 export function createFs(instance: ProgramInstance, streams: StandardStreams): typeof fs {
   const walk = createTreeWalk(instance);
-  const bytes = createByteFunctions(instance, createOpenFiles(instance, walk), streams);
+  const files = createOpenFiles(instance, walk);
+  const bytes = createByteFunctions(instance, files, streams);
   const names = { ...createEntryFunctions(instance, walk), ...createNameFunctions(instance, walk) };
   const copying = createCopying(instance, walk, names);
-  const now = { ...bytes.now, ...names, cp: copying.now } as unknown as Record<string, Work>;
+  const later = (finish: () => void): void => holdUntilNextTurn(instance, REQUEST, finish);
+  const now = { ...bytes, ...names, cp: copying.now } as unknown as Record<string, Work>;
   now["opendir"] = (path, options) => {
     const { recursive } = Object(options) as { readonly recursive?: boolean };
-    const list = (): unknown => now["readdir"]?.(path, { withFileTypes: true, recursive });
-    return new OpenFolder(String(path), list, later);
+    const entries = now["readdir"]?.(path, { withFileTypes: true, recursive }) as fs.Dirent[];
+    return new OpenFolder(String(path), entries, later);
   };
 
-  for (const [name, [syscall, problem]] of Object.entries(STEPS)) {
+  for (const [name, [syscall, problem]] of Object.entries(FAULTY_WRITES)) {
     const work = now[name] as Work;
     now[name] = (...args) => {
       const writes = activeWiretap()?.writes;
@@ -85,124 +87,9 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
 
   const isCutOff = (): boolean => instance.isOver && walk.tree.isStrict;
 
-  function later(finish: () => void): void {
-    instance.hold(1, REQUEST);
-    nextTurn(instance, () => {
-      instance.hold(-1, REQUEST);
-      finish();
-    });
-  }
-
-  /** Makes a synchronous operation asynchronous. The race search can delay a write before it takes effect, or a read after it has. */
-  const inTurn =
-    (name: string, work = now[name] as Work): Ask =>
-    (args, callback) => {
-      if (isCutOff()) return;
-      const kind = waitKindOf(name, args);
-      const step = (own: WaitKind, goOn: () => void): void =>
-        kind === own ? afterHold(instance, own, goOn) : goOn();
-      step("file write", () => {
-        const signal = signalOf(args);
-        const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
-        if (isCutOff()) return;
-        const finish = (): void => {
-          if (signal?.aborted === true) callback(abortError(signal));
-          else if (error !== null) callback(error);
-          else if (value === undefined) callback(null);
-          else callback(null, value);
-        };
-        step("file read", () => later(finish));
-      });
-    };
-
-  /** Asynchronous fsync. The callback runs in a separate simulator event, when the disk has finished. */
-  const sync: Ask = ([fd], callback) => {
-    // If another thread is blocked waiting for this one, as a logger is while its worker closes a file, do not wait for the disk.
-    if (isProcessBlocked(instance)) {
-      inTurn("fsync")([fd], callback);
-      return;
-    }
-    instance.hold(1, REQUEST);
-    const finish = (error: unknown): void => {
-      instance.enter(() => {
-        instance.hold(-1, REQUEST);
-        callback(error);
-      });
-    };
-    bytes.syncLater(fd as number).then(() => finish(null), finish);
-  };
-
-  /** Implements the `flush` option, which syncs the file before closing it. */
-  const flushing =
-    (name: string, usualFlag: string): Ask =>
-    ([file, data, options], callback) => {
-      if (isCutOff()) return;
-      const write = inTurn(name);
-      const { flush, ...rest } = optionsOf<ByteOptions>(options);
-      if (flush !== true) {
-        write([file, data, options], callback);
-        return;
-      }
-      const isOpen = typeof file === "number";
-      const { value, error } = isOpen
-        ? { value: file, error: null }
-        : attempt(bytes.now.open as Work, [file, rest.flag ?? usualFlag, rest.mode]);
-      const end: Callback = (problem) => {
-        if (!isOpen && error === null) bytes.now.close(value as number);
-        callback(problem);
-      };
-      if (error !== null) later(() => end(error));
-      else write([value, data, rest], (problem) => (problem === null ? sync([value], end) : end(problem)));
-    };
-
-  const copy: Ask = (args, callback) => {
-    const finish = (error: unknown): void => later(() => callback(error));
-    copying.later(...args).then(() => finish(null), finish);
-  };
-
-  const asks: Readonly<Record<string, Ask>> = {
-    ...Object.fromEntries(
-      Object.entries(now).map(([name, work]) => [name, inTurn(name, encoding(name, work))]),
-    ),
-    fsync: sync,
-    fdatasync: sync,
-    writeFile: flushing("writeFile", "w"),
-    appendFile: flushing("appendFile", "a"),
-    cp: copy,
-  };
-
-  const withCallback = ([name, ask]: readonly [string, Ask]): [string, Work] => {
-    const own: Work = (...args) => {
-      const last = args.at(-1);
-      const lacksCallback = name === "close" && typeof last !== "function" && args.length === 1;
-      if (typeof last !== "function" && !lacksCallback) return refuseMissingCallback(name, args);
-      const callback = (lacksCallback ? throwing : last) as Callback;
-      const asked =
-        name === "read" ? readArguments(args.slice(0, -1)) : args.slice(0, lacksCallback ? 1 : -1);
-      checkArguments(name, asked);
-      const rest = WITH_BYTES.has(name) ? [asked[1]] : [];
-      ask(asked, (error, ...results) => {
-        if (error !== null || rest.length === 0) callback(error, ...results);
-        else callback(error, results[0] ?? 0, ...rest);
-      });
-      return undefined;
-    };
-    // Copy the properties of Node's function, because `promisify` reads the result names from one of them.
-    Object.defineProperties(own, Object.getOwnPropertyDescriptors(real[name] ?? own));
-    return [name, withNative(name, own)];
-  };
-
-  const asPromise = ([name, ask]: readonly [string, Ask]): [string, Later] => [
-    name,
-    (...args) =>
-      new Promise((fulfil, reject) => {
-        checkArguments(name, args);
-        ask(args, (error, value) => {
-          if (error === null) fulfil(value);
-          else reject(error);
-        });
-      }),
-  ];
+  const operations = Object.entries(
+    createAsyncOperations(instance, { now, files, bytes, copying, isCutOff }),
+  );
 
   const exists = (path: string, callback: (isThere: boolean) => void): void => {
     if (typeof callback !== "function") refuseMissingCallback("exists", [path, callback]);
@@ -211,8 +98,8 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   const existsSync = (path: string): boolean => attempt(now["access"] as Work, [path]).error === null;
   Object.defineProperty(exists, promisify.custom, { value: async (path: string) => existsSync(path) });
 
-  const callbacks = Object.fromEntries(Object.entries(asks).map(withCallback));
-  const promised = Object.fromEntries(Object.entries(asks).map(asPromise));
+  const callbacks = Object.fromEntries(operations.map(withCallback));
+  const promised = Object.fromEntries(operations.map(asPromise));
   // Streams call the module's current functions, because packages may have patched them.
   const own = () => ({ fs: module });
   const ReadStream = streamOf(fs.ReadStream as never, own);
@@ -246,18 +133,18 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
     return { path, remove, [Symbol.dispose]: remove };
   };
   const openAsBlobSync = (path: unknown, { type = "" } = {}): Blob =>
-    new Blob([bytes.now.readFile(pathOf(path))], { type });
+    new Blob([bytes.readFile(pathOf(path))], { type });
   const promises = changedModule(fs.promises, {
     ...REFUSED_PROMISES,
     ...inBoth({ ...promised, glob: matches }, fs.promises),
-    readFile: (file: unknown, options: unknown) => promised["readFile"]?.(numberOf(file), options),
+    readFile: (file: unknown, options: unknown) => promised["readFile"]?.(descriptorOf(file), options),
     open,
     watch: changes,
     constants: fsConstants,
   });
   const atOnce = Object.fromEntries(
     Object.entries(now).map(([name, work]) => {
-      const encode = encoding(name, work);
+      const encode = withEncoding(name, work);
       const own: Work = (...args) => {
         if (isCutOff()) throw new MachineStopped(`${instance.machine.id} is down`);
         checkArguments(name, args);
@@ -285,6 +172,132 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
   });
   return module;
 }
+
+interface SyncOperations {
+  /** Every synchronous operation by name, with injected faults. */
+  readonly now: Readonly<Record<string, Work>>;
+  readonly files: OpenFiles;
+  readonly bytes: ReturnType<typeof createByteFunctions>;
+  readonly copying: ReturnType<typeof createCopying>;
+  /** Whether the program has ended, so that its remaining code must not touch the disk. */
+  readonly isCutOff: () => boolean;
+}
+
+/** Creates the asynchronous form of each operation, which both the callback and the promise functions use. */
+function createAsyncOperations(
+  instance: ProgramInstance,
+  { now, files, bytes, copying, isCutOff }: SyncOperations,
+): Record<string, AsyncOperation> {
+  /** Makes a synchronous operation asynchronous. The race search can delay a write before it takes effect, or a read after it has. */
+  const inTurn =
+    (name: string, work = now[name] as Work): AsyncOperation =>
+    (args, callback) => {
+      if (isCutOff()) return;
+      const kind = waitKindOf(name, args);
+      const step = (own: WaitKind, goOn: () => void): void =>
+        kind === own ? afterHold(instance, own, goOn) : goOn();
+      step("file write", () => {
+        const signal = signalOf(args);
+        const { value, error } = signal?.aborted === true ? { error: null } : attempt(work, args);
+        if (isCutOff()) return;
+        const finish = (): void => {
+          if (signal?.aborted === true) callback(abortError(signal));
+          else if (error !== null) callback(error);
+          else if (value === undefined) callback(null);
+          else callback(null, value);
+        };
+        step("file read", () => holdUntilNextTurn(instance, REQUEST, finish));
+      });
+    };
+
+  /** Asynchronous fsync. The callback runs in a separate simulator event, when the disk has finished. */
+  const sync: AsyncOperation = ([fd], callback) => {
+    // If another thread is blocked waiting for this one, as a logger is while its worker closes a file, do not wait for the disk.
+    if (isProcessBlocked(instance)) {
+      inTurn("fsync")([fd], callback);
+      return;
+    }
+    instance.hold(1, REQUEST);
+    const finish = (error: unknown): void => {
+      instance.enter(() => {
+        instance.hold(-1, REQUEST);
+        callback(error);
+      });
+    };
+    fsyncLater(instance, files, fd as number).then(() => finish(null), finish);
+  };
+
+  /** Implements the `flush` option, which syncs the file before closing it. */
+  const flushing =
+    (name: string, usualFlag: string): AsyncOperation =>
+    ([file, data, options], callback) => {
+      if (isCutOff()) return;
+      const write = inTurn(name);
+      const { flush, ...rest } = optionsOf<ByteOptions>(options);
+      if (flush !== true) {
+        write([file, data, options], callback);
+        return;
+      }
+      const isOpen = typeof file === "number";
+      const { value, error } = isOpen
+        ? { value: file, error: null }
+        : attempt(bytes.open as Work, [file, rest.flag ?? usualFlag, rest.mode]);
+      const end: Callback = (problem) => {
+        if (!isOpen && error === null) bytes.close(value as number);
+        callback(problem);
+      };
+      if (error !== null) holdUntilNextTurn(instance, REQUEST, () => end(error));
+      else write([value, data, rest], (problem) => (problem === null ? sync([value], end) : end(problem)));
+    };
+
+  const copy: AsyncOperation = (args, callback) => {
+    const finish = (error: unknown): void => holdUntilNextTurn(instance, REQUEST, () => callback(error));
+    copying.later(...args).then(() => finish(null), finish);
+  };
+
+  return {
+    ...Object.fromEntries(
+      Object.entries(now).map(([name, work]) => [name, inTurn(name, withEncoding(name, work))]),
+    ),
+    fsync: sync,
+    fdatasync: sync,
+    writeFile: flushing("writeFile", "w"),
+    appendFile: flushing("appendFile", "a"),
+    cp: copy,
+  };
+}
+
+function withCallback([name, operation]: readonly [string, AsyncOperation]): [string, Work] {
+  const own: Work = (...args) => {
+    const last = args.at(-1);
+    const lacksCallback = name === "close" && typeof last !== "function" && args.length === 1;
+    if (typeof last !== "function" && !lacksCallback) return refuseMissingCallback(name, args);
+    const callback = (lacksCallback ? throwing : last) as Callback;
+    const given = name === "read" ? readArguments(args.slice(0, -1)) : args.slice(0, lacksCallback ? 1 : -1);
+    checkArguments(name, given);
+    const rest = WITH_BYTES.has(name) ? [given[1]] : [];
+    operation(given, (error, ...results) => {
+      if (error !== null || rest.length === 0) callback(error, ...results);
+      else callback(error, results[0] ?? 0, ...rest);
+    });
+    return undefined;
+  };
+  // Copy the properties of Node's function, because `promisify` reads the result names from one of them.
+  Object.defineProperties(own, Object.getOwnPropertyDescriptors(real[name] ?? own));
+  return [name, withNative(name, own)];
+}
+
+const asPromise = ([name, operation]: readonly [string, AsyncOperation]): [string, Later] => [
+  name,
+  (...args) =>
+    new Promise((fulfil, reject) => {
+      checkArguments(name, args);
+      operation(args, (error, value) => {
+        if (error === null) fulfil(value);
+        else reject(error);
+      });
+    }),
+];
 
 const CHANGING = /^(?:write|append|rename|link|unlink|rm|mk|copy|f?truncate)/;
 
@@ -334,12 +347,6 @@ function streamOf(Stream: StreamClass, own: () => object): StreamClass {
 const withNative = (name: string, own: Work): Work =>
   name === "realpath" ? Object.assign(own, { native: own }) : own;
 
-/** Wraps a function so that it returns file names in the requested encoding. */
-const encoding =
-  (name: string, work: Work): Work =>
-  (...args) =>
-    encoded(name, work(...args), args);
-
 const throwing: Callback = (error) => {
   if (error !== null) throw error;
 };
@@ -363,7 +370,7 @@ function inBoth(own: Readonly<Record<string, unknown>>, module: object): Record<
   return Object.fromEntries(Object.entries(own).filter(([name]) => name in module));
 }
 
-const numberOf = (file: unknown): unknown => (file instanceof FileHandle ? file.fd : file);
+const descriptorOf = (file: unknown): unknown => (file instanceof FileHandle ? file.fd : file);
 
 /** The promise versions of `writeFile` and `appendFile` also accept an iterable of chunks. */
 async function writeAll(write: Later, file: unknown, [data, options]: readonly unknown[]): Promise<void> {
@@ -376,7 +383,7 @@ async function writeAll(write: Later, file: unknown, [data, options]: readonly u
       parts.push(Buffer.from(part as string, encoding));
     whole = Buffer.concat(parts);
   }
-  await write(numberOf(file), whole, options);
+  await write(descriptorOf(file), whole, options);
 }
 
 function attempt(
@@ -415,21 +422,18 @@ function refusals(name: string, module: object): Record<string, unknown> {
 const REFUSED = refusals("fs", fs);
 const REFUSED_PROMISES = refusals("fs.promises", fs.promises);
 
-/** Converts the file names in the result of the `fs` function `name` to the requested encoding. */
-function encoded(name: string, value: unknown, [, options]: readonly unknown[]): unknown {
-  if (!WITH_TEXT.has(name)) return value;
-  const encoding = optionsOf<object>(options).encoding as BufferEncoding | "buffer" | null | undefined;
+/** Wraps the `fs` function `name` so that it returns file names in the requested encoding. */
+function withEncoding(name: string, work: Work): Work {
+  if (!WITH_TEXT.has(name)) return work;
+  return (...args) => encoded(work(...args), optionsOf<object>(args[1]).encoding);
+}
+
+function encoded(value: unknown, encoding: BufferEncoding | "buffer" | null | undefined): unknown {
   if (encoding === undefined || encoding === null || /^utf-?8$/i.test(encoding)) return value;
-  const encode = (each: unknown): unknown => {
-    if (typeof each !== "string") {
-      const entry = each as { name: unknown };
-      entry.name = encode(entry.name);
-      return entry;
-    }
-    const bytes = Buffer.from(each);
-    return encoding === "buffer" ? bytes : bytes.toString(encoding);
-  };
-  return Array.isArray(value) ? value.map(encode) : encode(value);
+  if (Array.isArray(value)) return value.map((each) => encoded(each, encoding));
+  if (value instanceof fs.Dirent) return Object.assign(value, { name: encoded(value.name, encoding) });
+  const bytes = Buffer.from(value as string);
+  return encoding === "buffer" ? bytes : bytes.toString(encoding);
 }
 
 /** Returns the `signal` option, if the last argument has one. */

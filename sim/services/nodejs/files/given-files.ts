@@ -4,7 +4,7 @@ import { Folder, GONE } from "../../../engine/world/disks/file-tree.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { statInput } from "./inputs.ts";
 import { PROJECT_AGE_MS, ProjectFile } from "./project-files.ts";
-import { createTreeWalk } from "./tree-walk.ts";
+import { createTreeWalk, entryOf } from "./tree-walk.ts";
 
 /** Maps a path on the simulated machine to the host file with its contents, or to null to hide the file. All paths are absolute. */
 export type GivenFiles = ReadonlyMap<string, string | null>;
@@ -15,9 +15,8 @@ export function placeGivenFiles(instance: ProgramInstance, files: GivenFiles): v
   const madeMs = instance.machine.timers.startMs - PROJECT_AGE_MS;
 
   function folderAt(path: string): Folder | undefined {
-    const place = find(path);
-    if (typeof place !== "string" && place.entry !== null)
-      return place.entry.kind === "file" ? undefined : place.entry;
+    const entry = entryOf(find(path));
+    if (entry !== null) return entry.kind === "file" ? undefined : entry;
     const above = folderAt(dirname(path));
     if (above === undefined || above.entries.has(basename(path))) return undefined;
     const folder = new Folder(true, tree.attributes(0o777, madeMs));

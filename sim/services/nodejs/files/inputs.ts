@@ -32,37 +32,37 @@ export function noteRead(path: string): void {
   if (!path.includes("/node_modules/")) readFiles.add(path);
 }
 
-function note(input: string, shown: string): void {
+function note(input: string, fingerprint: string): void {
   for (const notes of [seen, ...watchers])
-    notes.set(input, (notes.get(input) ?? shown) === shown ? shown : CHANGED);
+    notes.set(input, (notes.get(input) ?? fingerprint) === fingerprint ? fingerprint : CHANGED);
 }
 
 const codeOf = (error: unknown): string => String((error as NodeJS.ErrnoException).code);
 
-interface Look<T> {
+interface FileAccess<T> {
   readonly at: (path: string) => T;
   readonly textOf: (found: T) => string;
 }
 
-const FILE: Look<Buffer> = { at: (path) => readFileSync(hostPath(path)), textOf: hashOf };
+const FILE: FileAccess<Buffer> = { at: (path) => readFileSync(hostPath(path)), textOf: hashOf };
 /** The fingerprint omits timestamps, because programs never see the real timestamps of project files. */
-const STAT: Look<Stats | undefined> = {
+const STAT: FileAccess<Stats | undefined> = {
   at(path) {
     const found = statSync(hostPath(path), { throwIfNoEntry: false });
     return found !== undefined && isSpelledExactly(path) ? found : undefined;
   },
   textOf: (found) => (found === undefined ? "" : `${found.mode} ${found.isFile() ? found.size : ""}`),
 };
-const LIST: Look<string[]> = {
+const LIST: FileAccess<string[]> = {
   at: (path) => readdirSync(hostPath(path)).sort(),
   textOf: (names) => hashOf(names.join("/")),
 };
-const REAL: Look<string> = { at: realPath, textOf: (path) => path };
-const PROCESS: Look<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
-const LOOKS = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
+const REAL: FileAccess<string> = { at: realPath, textOf: (path) => path };
+const PROCESS: FileAccess<string> = { at: () => TEMPORARY_FOLDER, textOf: (name) => name };
+const ACCESSES = { file: FILE, stat: STAT, list: LIST, real: REAL, process: PROCESS };
 
 /** Reads a byte range of a file. The access is recorded as `part:OFFSET:LENGTH`. */
-const partLook = (offset: number, length: number): Look<Buffer> => ({
+const rangeAccess = (offset: number, length: number): FileAccess<Buffer> => ({
   at(path) {
     const [fd, bytes] = [openSync(hostPath(path), "r"), Buffer.alloc(length)];
     try {
@@ -74,7 +74,11 @@ const partLook = (offset: number, length: number): Look<Buffer> => ({
   textOf: hashOf,
 });
 
-function noted<T>(kind: keyof typeof LOOKS | `part:${string}`, { at, textOf }: Look<T>, path: string): T {
+function noted<T>(
+  kind: keyof typeof ACCESSES | `part:${string}`,
+  { at, textOf }: FileAccess<T>,
+  path: string,
+): T {
   try {
     const found = at(path);
     note(`${kind} ${path}`, textOf(found));
@@ -88,7 +92,7 @@ function noted<T>(kind: keyof typeof LOOKS | `part:${string}`, { at, textOf }: L
 /** The following functions throw the same errors as their `node:fs` counterparts. */
 export const readInput = (path: string): Buffer => noted("file", FILE, path);
 export const readInputPart = (path: string, offset: number, length: number): Buffer =>
-  noted(`part:${offset}:${length}`, partLook(offset, length), path);
+  noted(`part:${offset}:${length}`, rangeAccess(offset, length), path);
 export const readInputText = (path: string): string => withoutPool(() => readInput(path).toString());
 export const statInput = (path: string): Stats | undefined => noted("stat", STAT, path);
 export const listInput = (path: string): string[] => noted("list", LIST, path);
@@ -104,7 +108,7 @@ export function inputExists(path: string): boolean {
 
 /** Records a dependency on a file that a library reads or looks for without using this module. */
 export function noteInput(path: string): void {
-  note(`file ${path}`, shownBy(`file ${path}`));
+  note(`file ${path}`, fingerprintOf(`file ${path}`));
 }
 
 /**
@@ -112,16 +116,17 @@ export function noteInput(path: string): void {
  * of a real child process, or after an error that may be a temporary problem of the host.
  */
 export function noteUnknownInput(): void {
-  note(UNKNOWN, shownBy(UNKNOWN));
+  note(UNKNOWN, fingerprintOf(UNKNOWN));
 }
 
 export const hasUnknownInput = (inputs: Inputs): boolean => inputs.has(UNKNOWN);
 
-function shownBy(input: string): string {
+function fingerprintOf(input: string): string {
   const gap = input.indexOf(" ");
   const [kind, offset, length] = input.slice(0, gap).split(":");
-  const look = kind === "part" ? partLook(Number(offset), Number(length)) : LOOKS[kind as keyof typeof LOOKS];
-  const { at, textOf } = look as Look<unknown>;
+  const access =
+    kind === "part" ? rangeAccess(Number(offset), Number(length)) : ACCESSES[kind as keyof typeof ACCESSES];
+  const { at, textOf } = access as FileAccess<unknown>;
   try {
     return withoutPool(() => textOf(at(input.slice(gap + 1))));
   } catch (error) {
@@ -142,21 +147,23 @@ export async function withOwnInputs<T>(work: () => Promise<T>): Promise<readonly
   }
 }
 
-const shownNow = (input: string): string => memoized(recent, input, () => shownBy(input));
+const currentFingerprint = (input: string): string => memoized(recent, input, () => fingerprintOf(input));
 const pathOf = (input: string): string => input.slice(input.indexOf(" ") + 1);
 
 export function areUnchanged(inputs: Inputs): boolean {
-  for (const [input, shown] of inputs) if (shownNow(input) !== shown) return false;
+  for (const [input, fingerprint] of inputs) if (currentFingerprint(input) !== fingerprint) return false;
   return true;
 }
 
 /** Returns the paths of the recorded files that have changed. An entry from `noteUnknownInput` has an empty path. */
 export const changedPaths = (inputs: Inputs): string[] =>
-  [...inputs].flatMap(([input, shown]) => (shownNow(input) === shown ? [] : pathOf(input)));
+  [...inputs].flatMap(([input, fingerprint]) =>
+    currentFingerprint(input) === fingerprint ? [] : pathOf(input),
+  );
 
 /** Returns the same file accesses with their current fingerprints. */
 export const asNow = (inputs: Inputs): Inputs =>
-  new Map([...inputs.keys()].map((input) => [input, shownNow(input)]));
+  new Map([...inputs.keys()].map((input) => [input, currentFingerprint(input)]));
 
 /** Removes the recorded file accesses that depend on the contents or sizes of `files`. */
 export const withoutContentsOf = (files: ReadonlySet<string>, inputs: Inputs): Inputs =>
@@ -173,5 +180,5 @@ export function forgetInputs(): void {
 
 /** Records the file accesses of a reused result as if this thread had made them. */
 export function adoptInputs(inputs: Inputs): void {
-  for (const [input, shown] of inputs) note(input, shown);
+  for (const [input, fingerprint] of inputs) note(input, fingerprint);
 }

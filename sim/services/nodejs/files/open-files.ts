@@ -1,4 +1,5 @@
 /** The file descriptor table of a simulated program. */
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { DiskPort } from "../../../engine/world/disks/disk-port.ts";
 import { type Entry, Folder } from "../../../engine/world/disks/file-tree.ts";
 import { type Attributes, StoredFile } from "../../../engine/world/disks/stored-file.ts";
@@ -43,8 +44,7 @@ const tables = new WeakMap<ProgramInstance, Map<number, OpenFile>>();
 export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeWalk): OpenFiles {
   const { disk, timers } = instance.machine;
   activeWiretap()?.files(instance.machine.id, tree);
-  const opened = tables.get(instance.mainThread) ?? new Map<number, OpenFile>();
-  tables.set(instance.mainThread, opened);
+  const opened = memoized(tables, instance.mainThread, () => new Map());
   /** The dummy file behind file descriptors 0 to 2, for calls such as `fstat`. */
   let standard: Entry | null = null;
   let capture: ((bytes: Uint8Array) => void) | undefined;
@@ -58,14 +58,14 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   function fileFor(fd: number, syscall: string): OpenFile & { readonly entry: StoredFile } {
     const { entry, flags } = get(fd, syscall);
     const isWriting = syscall !== "read";
-    const way = flags & (O_WRONLY | O_RDWR);
-    const isAllowed = isWriting ? way !== O_RDONLY : way !== O_WRONLY;
+    const accessMode = flags & (O_WRONLY | O_RDWR);
+    const isAllowed = isWriting ? accessMode !== O_RDONLY : accessMode !== O_WRONLY;
     if (!(entry instanceof StoredFile)) throw fileError(isWriting ? "EBADF" : "EISDIR", syscall);
     if (!isAllowed) throw fileError(syscall === "ftruncate" ? "EINVAL" : "EBADF", syscall);
     return opened.get(fd) as OpenFile & { readonly entry: StoredFile };
   }
 
-  function take(path: string, flags: number, mode: number): Entry | FileProblem {
+  function findOrCreate(path: string, flags: number, mode: number): Entry | FileProblem {
     const place = find(path);
     if (typeof place === "string") return place;
     const { folder, name, entry } = place;
@@ -91,14 +91,14 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
   }
 
   function resize(file: StoredFile, length: number): void {
-    if (length > file.length) takeRoom(disk, length - file.length, "ftruncate");
+    if (length > file.length) reserveSpace(disk, length - file.length, "ftruncate");
     file.truncate(length, tree.nowUs);
     tree.modify(file, { modifiedMs: timers.now().wallMs });
   }
 
   return {
     open(path, flags, mode) {
-      const entry = take(path, flags, mode);
+      const entry = findOrCreate(path, flags, mode);
       if (typeof entry === "string") throw fileError(entry, "open", path);
       let fd = FIRST;
       while (opened.has(fd)) fd++;
@@ -127,7 +127,7 @@ export function createOpenFiles(instance: ProgramInstance, { tree, find }: TreeW
       if (entry instanceof Device) return bytes.length;
       const at = (flags & O_APPEND) !== 0 ? entry.length : (position ?? file.position);
       const grown = at + bytes.length - entry.length;
-      if (grown > 0) takeRoom(disk, grown, "write");
+      if (grown > 0) reserveSpace(disk, grown, "write");
       tree.write(entry, at, bytes);
       tree.modify(entry, { modifiedMs: timers.now().wallMs });
       if (position === null) file.position = at + bytes.length;
@@ -148,7 +148,7 @@ function noteReading(attributes: Attributes, nowMs: number): void {
   if (accessedMs <= modifiedMs || nowMs - accessedMs >= DAY_MS) attributes.accessedMs = nowMs;
 }
 
-function takeRoom(disk: DiskPort, bytes: number, syscall: string): void {
+function reserveSpace(disk: DiskPort, bytes: number, syscall: string): void {
   try {
     disk.takeRoom(bytes);
   } catch {

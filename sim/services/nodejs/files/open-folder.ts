@@ -10,9 +10,9 @@ export class OpenFolder {
   private isOpen = true;
 
   /** @param later runs a function in the next event loop turn */
-  constructor(path: string, list: () => unknown, later: (work: () => void) => void) {
+  constructor(path: string, entries: Dirent[], later: (work: () => void) => void) {
     this.path = path;
-    this.unread = list() as Dirent[];
+    this.unread = entries;
     this.later = later;
   }
 
@@ -22,7 +22,7 @@ export class OpenFolder {
   }
 
   read(callback?: Callback<Dirent | null>): Promise<Dirent | null> | void {
-    return this.answer(() => this.readSync(), callback);
+    return this.settle(() => this.readSync(), callback);
   }
 
   closeSync(): void {
@@ -31,7 +31,7 @@ export class OpenFolder {
   }
 
   close(callback?: Callback<void>): Promise<void> | void {
-    return this.answer(() => this.closeSync(), callback);
+    return this.settle(() => this.closeSync(), callback);
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Dirent, void> {
@@ -59,7 +59,7 @@ export class OpenFolder {
     throw Object.assign(new Error("Directory handle was closed"), { code: "ERR_DIR_CLOSED" });
   }
 
-  private answer<T>(work: () => T, callback: Callback<T> | undefined): Promise<T> | void {
+  private settle<T>(work: () => T, callback: Callback<T> | undefined): Promise<T> | void {
     const result = new Promise<T>((resolve) => resolve(work()));
     if (callback === undefined) return result;
     result.then(

@@ -92,7 +92,7 @@ export function readProjectFile(path: string): Buffer {
 }
 
 export interface ProjectEntry {
-  readonly kind: "file" | "folder" | "other";
+  readonly isFolder: boolean;
   readonly mode: number;
   readonly size: number;
 }
@@ -107,11 +107,12 @@ const STANDARD: ReadonlySet<string> = new Set(
 
 function entryAt(path: string): ProjectEntry | null {
   const found = statInput(path);
-  if (found === undefined) return STANDARD.has(path) ? { kind: "folder", mode: 0o777, size: 0 } : null;
-  const kind = found.isDirectory() ? "folder" : found.isFile() ? "file" : "other";
-  const mode = isWindows ? (kind === "folder" ? 0o755 : 0o644) : found.mode & 0o777;
-  const size = kind === "file" && isConvertedByGit(path) ? readProjectFile(path).length : found.size;
-  return { kind, mode, size };
+  if (found === undefined) return STANDARD.has(path) ? { isFolder: true, mode: 0o777, size: 0 } : null;
+  const isFolder = found.isDirectory();
+  const usualMode = isFolder ? 0o755 : 0o644;
+  const mode = isWindows ? usualMode : found.mode & 0o777;
+  const size = found.isFile() && isConvertedByGit(path) ? readProjectFile(path).length : found.size;
+  return { isFolder, mode, size };
 }
 
 export interface ProjectFiles {

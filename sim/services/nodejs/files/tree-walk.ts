@@ -39,6 +39,10 @@ export const namesFolder = (path: string): boolean => path.endsWith(sep);
 export const isNothing = (place: Place | FileProblem): boolean =>
   typeof place === "string" ? place === "ENOENT" : place.entry === null;
 
+/** Returns the file or folder that a lookup found, or null if it found none for any reason. */
+export const entryOf = (place: Place | FileProblem): Entry | null =>
+  typeof place === "string" ? null : place.entry;
+
 export function createTreeWalk(instance: ProgramInstance): TreeWalk {
   const tree = instance.machine.disk.files;
   const project = createProjectFiles(instance.homes);
@@ -72,9 +76,7 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
     const found = project.find(path);
     if (found === null) return null;
     const attributes = tree.attributes(found.mode, madeMs);
-    return found.kind === "folder"
-      ? new Folder(true, attributes)
-      : new ProjectFile(path, found.size, attributes);
+    return found.isFolder ? new Folder(true, attributes) : new ProjectFile(path, found.size, attributes);
   }
 
   function find(given: string): Place | FileProblem {

@@ -10,7 +10,7 @@ import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { DELAY_MS_MAX } from "../../../engine/nodejs/timeout.ts";
 import { optionsOf, pathOf } from "./arguments.ts";
 import { missingStats, statsOf } from "./stats.ts";
-import type { TreeWalk } from "./tree-walk.ts";
+import { entryOf, type TreeWalk } from "./tree-walk.ts";
 
 interface PollOptions {
   readonly interval?: number;
@@ -130,10 +130,7 @@ export function createPolling(instance: ProgramInstance, walk: TreeWalk) {
       // Let Node throw its own error for the missing listener.
       if (listener === undefined) fs.watchFile(path, listener);
       const options = optionsOf<PollOptions>(rest[0]);
-      const find = (): Entry | null => {
-        const place = walk.find(path);
-        return typeof place === "string" ? null : place.entry;
-      };
+      const find = (): Entry | null => entryOf(walk.find(path));
       if (instance.sleepsWhenIdle) sleepers ??= new Sleepers(instance, walk.tree);
       const watcher = watchers.get(path) ?? new StatWatcher(instance, { find, sleepers }, options);
       watchers.set(path, watcher);

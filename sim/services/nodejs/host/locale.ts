@@ -10,14 +10,21 @@ export function withLocale(args: readonly unknown[], at = 0): unknown[] {
   return all;
 }
 
-const replaceLocale = (owner: object, name: string, at = 0): Replacement =>
+/** Replaces a method or constructor with one that passes its arguments through `change` first. */
+export const replaceArguments = (
+  owner: object,
+  name: string,
+  change: (args: unknown[]) => unknown[],
+): Replacement =>
   replaceMethod<Method>(owner, name, (original) => {
     return new Proxy(original, {
-      apply: (target, self, args) => Reflect.apply(target, self, withLocale(args, at)),
-      construct: (target, args, derived) =>
-        Reflect.construct(target, withLocale(args, at), derived) as object,
+      apply: (target, self, args) => Reflect.apply(target, self, change(args)),
+      construct: (target, args, derived) => Reflect.construct(target, change(args), derived) as object,
     });
   });
+
+const replaceLocale = (owner: object, name: string, at = 0): Replacement =>
+  replaceArguments(owner, name, (args) => withLocale(args, at));
 
 const CLASSES =
   "Collator DisplayNames DurationFormat ListFormat NumberFormat PluralRules RelativeTimeFormat Segmenter";

@@ -4,6 +4,7 @@
  */
 import type http from "node:http";
 import type { Socket } from "node:net";
+import { hiddenOf, symbolOf } from "../internals.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { internalTimeout } from "../time/timers.ts";
 
@@ -33,8 +34,6 @@ const CHECKS = "http.server.connectionsCheckingInterval";
 
 export function limitRequests(instance: ProgramInstance, server: http.Server): void {
   const inside = server as unknown as Record<symbol, unknown>;
-  const symbolOf = (name: string): symbol =>
-    Object.getOwnPropertySymbols(server).find(({ description }) => description === name) as symbol;
   const { timers } = instance.machine;
   const begun = new WeakMap<Parser, Begun>();
 
@@ -48,7 +47,7 @@ export function limitRequests(instance: ProgramInstance, server: http.Server): v
   };
   server.on("connection", follow).on("secureConnection", follow);
 
-  const connections = inside[symbolOf(CONNECTIONS)] as Connections;
+  const connections = hiddenOf<Connections>(server, CONNECTIONS);
   connections.expired = (headersMs, requestMs) => {
     const nowMs = timers.now().monoMs;
     // As in Node, the headers timeout is capped at the request timeout.
@@ -64,7 +63,7 @@ export function limitRequests(instance: ProgramInstance, server: http.Server): v
     });
   };
 
-  const checks = symbolOf(CHECKS);
+  const checks = symbolOf(server, CHECKS);
   const real = inside[checks] as { readonly _onTimeout: () => void; readonly _idleTimeout: number };
   const { _onTimeout: callback, _idleTimeout: delayMs } = real;
   clearInterval(real as unknown as NodeJS.Timeout);

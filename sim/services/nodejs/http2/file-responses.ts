@@ -2,7 +2,7 @@
 import type fs from "node:fs";
 import type { OutgoingHttpHeaders, ServerHttp2Stream } from "node:http2";
 import { codedError } from "../coded-error.ts";
-import type { ProgramInstance } from "../program-instance.ts";
+import { fsOf, type ProgramInstance } from "../program-instance.ts";
 
 interface FileOptions {
   readonly offset?: number;
@@ -16,7 +16,6 @@ interface FileOptions {
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
 
 export function createFileResponses(instance: ProgramInstance, stream: ServerHttp2Stream) {
-  const files = (): typeof fs => instance.builtIn("fs") as typeof fs;
   const isTooLate = (): boolean => stream.destroyed || stream.closed || stream.headersSent;
 
   function check(headers: OutgoingHttpHeaders): void {
@@ -33,13 +32,13 @@ export function createFileResponses(instance: ProgramInstance, stream: ServerHtt
 
   function send(fd: number, headers: OutgoingHttpHeaders, options: FileOptions, hasLength: boolean): void {
     const { offset = 0, length = -1, statCheck } = options;
-    const stats = files().fstatSync(fd);
+    const stats = fsOf(instance).fstatSync(fd);
     if (stats.isDirectory()) throw codedError("ERR_HTTP2_SEND_FILE", "Directories cannot be sent");
     const range = { offset, length };
     if (isTooLate() || statCheck?.call(stream, stats, headers, range) === false || isTooLate()) return;
     const leftBytes = Math.max(0, stats.size - range.offset);
     const body = Buffer.alloc(range.length < 0 ? leftBytes : Math.min(leftBytes, range.length));
-    if (body.length > 0) files().readSync(fd, body, 0, body.length, range.offset);
+    if (body.length > 0) fsOf(instance).readSync(fd, body, 0, body.length, range.offset);
     if (hasLength) headers["content-length"] = body.length;
     stream.respond(headers, options);
     stream.end(body);
@@ -57,14 +56,14 @@ export function createFileResponses(instance: ProgramInstance, stream: ServerHtt
     respondWithFile(path: string, headers = {}, options: FileOptions = {}): void {
       check(headers);
       const { onError = (error) => void stream.destroy(error) } = options;
-      files().open(path, "r", (problem, fd) => {
+      fsOf(instance).open(path, "r", (problem, fd) => {
         try {
           if (problem !== null) throw problem;
           send(fd, { ...headers }, options, true);
         } catch (error) {
           onError(error as Error);
         } finally {
-          if (problem === null) files().closeSync(fd);
+          if (problem === null) fsOf(instance).closeSync(fd);
         }
       });
     },

@@ -6,7 +6,7 @@
  * module loading, where nearly all patching happens. Otherwise a property is compared only if the program has patched it before,
  * passed it to `defineProperty`, or assigns it by name in its code. Any other change is found later, and causes a warning.
  */
-import { memoized } from "../../../engine/kernel/collections.ts";
+import { memoized, pushTo } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 import { Baseline, isOriginal, readSlot, type Slot, writeSlot } from "./baseline.ts";
@@ -50,13 +50,13 @@ export class Isolation {
     this.isRecorded &&= isUnchanged;
     if (this.strays.watched.size > 0) this.record();
     this.defaults = readSettings();
-    putOn(this.strays);
+    applyPatches(this.strays);
   }
 
   release(): void {
     this.compareAll();
     this.switchTo(null);
-    takeOff(this.strays);
+    undoPatches(this.strays);
     this.isMixed = false;
     active = null;
   }
@@ -69,13 +69,13 @@ export class Isolation {
     if (before !== null) {
       if (this.hasLoaded) this.compareAll();
       else this.isMixed = true;
-      takeOff(before);
+      undoPatches(before);
       before.settings = settings;
     }
     (next?.settings ?? this.defaults).forEach((value, index) => {
       if (value !== settings[index]) SETTINGS[index]?.set(value as never);
     });
-    if (next !== null) putOn(next);
+    if (next !== null) applyPatches(next);
     this.current = next;
   }
 
@@ -101,10 +101,11 @@ export class Isolation {
   }
 
   private viewOf(instance: ProgramInstance): View {
-    let view = this.views.get(instance);
-    if (view === undefined)
-      this.views.set(instance, (view = { watched: new Set(), patches: [], settings: this.defaults }));
-    return view;
+    return memoized(this.views, instance, () => ({
+      watched: new Set(),
+      patches: [],
+      settings: this.defaults,
+    }));
   }
 
   private compareAll(): void {
@@ -122,11 +123,11 @@ export class Isolation {
   }
 }
 
-function putOn({ patches }: View): void {
+function applyPatches({ patches }: View): void {
   for (const [slot, property] of patches) writeSlot(slot, property);
 }
 
-function takeOff(view: View): void {
+function undoPatches(view: View): void {
   view.patches = [];
   for (const slot of view.watched) {
     const now = readSlot(slot);
@@ -145,8 +146,7 @@ function report(problem: string): void {
 }
 
 const byName = new Map<string, Shared[]>();
-for (const [owner, name] of SHARED)
-  if (owner !== globalThis) byName.set(name, [...(byName.get(name) ?? []), owner]);
+for (const [owner, name] of SHARED) if (owner !== globalThis) pushTo(byName, name, owner);
 
 /** Matches assignments such as `Array.prototype.x = ...`. A false match is harmless, since it only adds a property to compare. */
 const ASSIGNMENT = /\b([A-Z]\w+(?:\.prototype)?)\.(\w+) ?(?:\?\?|\|\|)?=(?!=)/g;

@@ -76,6 +76,8 @@ export const SETTINGS: readonly Setting[] = [
   property(events, "defaultMaxListeners"),
   property(events, "captureRejections"),
   property(buffer, "INSPECT_MAX_BYTES"),
+  { get: net.getDefaultAutoSelectFamily, set: net.setDefaultAutoSelectFamily },
+  { get: net.getDefaultAutoSelectFamilyAttemptTimeout, set: net.setDefaultAutoSelectFamilyAttemptTimeout },
   ...Object.keys(inspect.defaultOptions).map((name) => property(inspect.defaultOptions, name)),
   ...[false, true].map((isOfObjects) => ({
     get: () => stream.getDefaultHighWaterMark(isOfObjects),

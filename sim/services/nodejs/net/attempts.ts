@@ -5,7 +5,6 @@
 import dns, { type LookupAddress } from "node:dns";
 import net from "node:net";
 import type { ProgramInstance } from "../program-instance.ts";
-import { familyChoiceOf } from "./net.ts";
 import { statusOf, type SystemProblem } from "./system-errors.ts";
 import { SYSTEM_ERRORS } from "../host/error-numbers.ts";
 
@@ -22,41 +21,36 @@ export interface ConnectOptions {
 }
 
 /** The fallback addresses that a socket tries if the first one fails. */
-interface Others {
+interface Fallbacks {
   readonly addresses: readonly string[];
   readonly timeoutMs: number;
 }
 
 const TIMEOUT_MS_MIN = 10;
-const others = new WeakMap<net.Socket, Others>();
+const fallbacks = new WeakMap<net.Socket, Fallbacks>();
 
 /** @returns options that make Node connect to the first address only. The other addresses are saved for `tryAddresses`. */
-export function withAllAddresses(
-  instance: ProgramInstance,
-  socket: net.Socket,
-  options: ConnectOptions,
-): ConnectOptions {
-  const choice = familyChoiceOf(instance);
+export function withAllAddresses(socket: net.Socket, options: ConnectOptions): ConnectOptions {
   const {
     host = "localhost",
     family,
     localAddress,
-    autoSelectFamily = choice.isAutomatic,
-    autoSelectFamilyAttemptTimeout = choice.timeoutMs,
+    autoSelectFamily = net.getDefaultAutoSelectFamily(),
+    autoSelectFamilyAttemptTimeout = net.getDefaultAutoSelectFamilyAttemptTimeout(),
   } = options;
   // A non-boolean value is passed on, so that Node throws its own error.
   const isChoice = typeof (options.autoSelectFamily ?? true) === "boolean";
   const own = isChoice ? { ...options, autoSelectFamily: false } : options;
   const isSingle = net.isIP(host) > 0 || family === 4 || family === 6 || localAddress !== undefined;
-  others.delete(socket);
+  fallbacks.delete(socket);
   if (isSingle || !autoSelectFamily || typeof (options.lookup ?? dns.lookup) !== "function") return own;
   const timeoutMs = Math.max(TIMEOUT_MS_MIN, autoSelectFamilyAttemptTimeout);
-  const lookup: Lookup = (name, asked, callback) => {
-    (options.lookup ?? dns.lookup)(name, { ...asked, all: true }, (error, found) => {
+  const lookup: Lookup = (name, lookupOptions, callback) => {
+    (options.lookup ?? dns.lookup)(name, { ...lookupOptions, all: true }, (error, found) => {
       // Node also rejects a custom `lookup` that returns a single address when asked for all.
       const all = (Array.isArray(found) ? found : []) as readonly Partial<LookupAddress>[];
-      const [first = all[0], ...rest] = inTurn(all);
-      others.set(socket, { addresses: rest.map(({ address }) => address), timeoutMs });
+      const [first = all[0], ...rest] = withAlternatingFamilies(all);
+      fallbacks.set(socket, { addresses: rest.map(({ address }) => address), timeoutMs });
       // Node emits the `lookup` event for the first address itself.
       const emitRest = (): void => {
         for (const { address, family: kind } of all.slice(1))
@@ -70,7 +64,7 @@ export function withAllAddresses(
 }
 
 /** Removes duplicate addresses and alternates between IPv4 and IPv6, starting with the family of the first address. */
-function inTurn(found: readonly Partial<LookupAddress>[]): readonly LookupAddress[] {
+function withAlternatingFamilies(found: readonly Partial<LookupAddress>[]): readonly LookupAddress[] {
   if (found.length <= 1) return found as readonly LookupAddress[];
   const valid = found.filter(
     ({ address = "", family }, index) =>
@@ -88,7 +82,7 @@ function inTurn(found: readonly Partial<LookupAddress>[]): readonly LookupAddres
   );
 }
 
-interface Trial {
+interface ConnectionAttempts {
   readonly instance: ProgramInstance;
   readonly socket: net.Socket & { autoSelectFamilyAttemptedAddresses?: string[] };
   readonly port: number;
@@ -99,8 +93,11 @@ interface Trial {
   readonly end: (problem: SystemProblem | null) => void;
 }
 
-export function tryAddresses(first: string, { instance, socket, port, connect, fail, end }: Trial): void {
-  const { addresses, timeoutMs } = others.get(socket) ?? { addresses: [], timeoutMs: 0 };
+export function tryAddresses(
+  first: string,
+  { instance, socket, port, connect, fail, end }: ConnectionAttempts,
+): void {
+  const { addresses, timeoutMs } = fallbacks.get(socket) ?? { addresses: [], timeoutMs: 0 };
   const { timers } = instance.machine;
   const errors: Error[] = [];
   if (addresses.length > 0) socket.autoSelectFamilyAttemptedAddresses = [];

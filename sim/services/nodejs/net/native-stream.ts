@@ -4,6 +4,7 @@
  */
 import type { Socket } from "node:net";
 import { Writable } from "node:stream";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { countAs } from "../../../engine/world/sockets/counted-bytes.ts";
 import { JSStream, type Request } from "../internals.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
@@ -72,7 +73,7 @@ function nativeRequest(
   socket: Socket | null,
   finish: (status: number) => void,
 ): Request {
-  const all = unfinished.get(instance) ?? track(instance);
+  const all = memoized(unfinished, instance, () => track(instance));
   const request: Request = { oncomplete: (status) => void (all.delete(request) && finish(status)) };
   all.set(request, socket);
   return request;
@@ -80,7 +81,6 @@ function nativeRequest(
 
 function track(instance: ProgramInstance): Unfinished {
   const all: Unfinished = new Map();
-  unfinished.set(instance, all);
   // Cancel later, because Node's TLS code may be on the call stack right now.
   instance.atEnd(() => void setImmediateNow(() => cancel(all)));
   return all;

@@ -46,7 +46,7 @@ export const netReplacements: readonly Replacement[] = [
         forwarded === undefined
           ? normalized[0]
           : { ...normalized[0], ...(path && { path: undefined }), ...forwarded };
-      normalized[0] = { ...withAllAddresses(instance, this, options) };
+      normalized[0] = { ...withAllAddresses(this, options) };
       if (this.destroyed || this._handle === null) {
         // A socket may reconnect after it was destroyed.
         if (this.destroyed) (this as unknown as { _undestroy(): void })._undestroy();

@@ -21,3 +21,9 @@ export type SystemProblem =
 export function statusOf(problem: SystemProblem): number {
   return LOOKUP_ERRORS[problem] ?? -osConstants.errno[problem as keyof typeof osConstants.errno];
 }
+
+/** Creates the error of a failed `dns.lookup` or `dns.lookupService`. */
+export function lookupError(syscall: string, code: SocketProblem, hostname: string): Error {
+  const error = new Error(`${syscall} ${code} ${hostname}`);
+  return Object.assign(error, { errno: statusOf(code), code, syscall, hostname });
+}

@@ -189,7 +189,7 @@ export class TcpHandle extends WritingStream {
     if (connection === null) return statusOf("ENOTCONN");
     this.isPaused = false;
     this.noteActivity();
-    if (this.unread !== null) nextTurn(this.instance, () => this.readOn());
+    if (this.unread !== null) nextTurn(this.instance, () => this.resumeReading());
     else if (this.isOpen) connection.resume();
     else this.open(connection);
     return 0;
@@ -342,7 +342,7 @@ export class TcpHandle extends WritingStream {
     this.tap?.hasRead();
   }
 
-  private readOn(): void {
+  private resumeReading(): void {
     const { unread, connection } = this;
     if (unread === null || this.isPaused) return;
     this.unread = null;

@@ -7,11 +7,11 @@ import { StoredFile } from "../../../engine/world/disks/stored-file.ts";
 import type { Listening, Socket } from "../../../engine/world/sockets/port.ts";
 import { createTreeWalk } from "../files/tree-walk.ts";
 import type { ProgramInstance } from "../program-instance.ts";
+import { LOOPBACK } from "./addresses.ts";
 import type { SystemProblem } from "./system-errors.ts";
 import { fsConstants } from "../host/constants.ts";
 
 const MODE = fsConstants.S_IFSOCK | 0o755;
-const LOOPBACK = "127.0.0.1";
 
 interface Owner {
   readonly instance: ProgramInstance;

@@ -74,8 +74,8 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
     refuse: (error) => exit(UNCAUGHT, error),
     signal(signal) {
       instance.enter(() => {
-        const isHeard = signal !== "SIGKILL" && process().emit(signal, signal, SIGNAL_NUMBERS[signal]);
-        if (!isHeard && !UNHEARD.has(signal)) ended({ code: null, signal });
+        const hasListener = signal !== "SIGKILL" && process().emit(signal, signal, SIGNAL_NUMBERS[signal]);
+        if (!hasListener && !IGNORED_BY_DEFAULT.has(signal)) ended({ code: null, signal });
       });
     },
     abort: () => void (!instance.isOver && ended({ code: null, signal: "SIGABRT" })),
@@ -136,7 +136,7 @@ export function createEndOfProgram({ instance, process, isEvaluated, ended }: En
 }
 
 /** The signals that are ignored if the program has no listener for them. */
-const UNHEARD: ReadonlySet<string> = new Set(["SIGCHLD", "SIGCONT", "SIGURG", "SIGWINCH"]);
+const IGNORED_BY_DEFAULT: ReadonlySet<string> = new Set(["SIGCHLD", "SIGCONT", "SIGURG", "SIGWINCH"]);
 
 const isErrorLike = (reason: unknown): reason is Error =>
   typeof reason === "object" && reason !== null && Object.hasOwn(reason, "stack");

@@ -1,6 +1,5 @@
-import type fs from "node:fs";
 import { parseEnv } from "node:util";
-import type { ProgramInstance } from "../program-instance.ts";
+import { fsOf, type ProgramInstance } from "../program-instance.ts";
 import { pack, type Transfers, unpack } from "../workers/ports.ts";
 
 export type Environment = Record<string, string | undefined>;
@@ -36,9 +35,9 @@ export function createStructuredClone(instance: ProgramInstance): typeof structu
 }
 
 /** `process.loadEnvFile` for one program instance. It does not overwrite existing variables. */
-export function createLoadEnvFile(instance: ProgramInstance, files: () => typeof fs) {
+export function createLoadEnvFile(instance: ProgramInstance) {
   return function loadEnvFile(path: string | URL | Buffer = ".env"): void {
-    const found = parseEnv(files().readFileSync(path, "utf8"));
+    const found = parseEnv(fsOf(instance).readFileSync(path, "utf8"));
     for (const [name, value] of Object.entries(found)) instance.env[name] ??= value;
   };
 }

@@ -1,5 +1,6 @@
 /** Programs run as the user `node`, as in the Node.js Docker images. They are not `root`, so they cannot switch users. */
 import { join } from "node:path/posix";
+import { codedError } from "../coded-error.ts";
 
 const USERS: Readonly<Record<string, number>> = {
   root: 0,
@@ -13,7 +14,7 @@ const GROUPS: Readonly<Record<string, number>> = { ...USERS, nogroup: 65_534 };
 const ID_MAX = 4_294_967_295;
 const OWN = 1000;
 
-function refused(syscall: string): Error {
+function notPermitted(syscall: string): Error {
   const error = new Error("EPERM, Operation not permitted");
   return Object.assign(error, { errno: 1, code: "EPERM", syscall });
 }
@@ -28,23 +29,20 @@ function wrongType(name: string, value: unknown, expected: string): Error {
     received = /Received.*/.exec((error as Error).message)?.[0] ?? "";
   }
   const message = `The "${name}" argument must be ${expected}. ${received}`;
-  return Object.assign(new TypeError(message), { code: "ERR_INVALID_ARG_TYPE" });
+  return codedError("ERR_INVALID_ARG_TYPE", message, TypeError);
 }
 
 function idOf(name: string, value: unknown, kind: "User" | "Group"): number {
   if (typeof value === "string") {
     const id = (kind === "User" ? USERS : GROUPS)[value];
     if (id !== undefined) return id;
-    const error = new Error(`${kind} identifier does not exist: ${value}`);
-    throw Object.assign(error, { code: "ERR_UNKNOWN_CREDENTIAL" });
+    throw codedError("ERR_UNKNOWN_CREDENTIAL", `${kind} identifier does not exist: ${value}`);
   }
   if (typeof value !== "number") throw wrongType(name, value, "one of type number or string");
   if (Number.isInteger(value) && value >= 0 && value <= ID_MAX) return value;
   const expected = Number.isInteger(value) ? `>= 0 && <= ${ID_MAX}` : "an integer";
-  const error = new RangeError(
-    `The value of "${name}" is out of range. It must be ${expected}. Received ${value}`,
-  );
-  throw Object.assign(error, { code: "ERR_OUT_OF_RANGE" });
+  const message = `The value of "${name}" is out of range. It must be ${expected}. Received ${value}`;
+  throw codedError("ERR_OUT_OF_RANGE", message, RangeError);
 }
 
 const own = (): number => OWN;
@@ -52,7 +50,7 @@ const own = (): number => OWN;
 const become =
   (syscall: string, kind: "User" | "Group") =>
   (id: unknown): void => {
-    if (idOf("id", id, kind) !== OWN) throw refused(syscall);
+    if (idOf("id", id, kind) !== OWN) throw notPermitted(syscall);
   };
 
 export const identity = {
@@ -68,11 +66,11 @@ export const identity = {
   setgroups(groups: unknown): void {
     if (!Array.isArray(groups)) throw wrongType("groups", groups, "an instance of Array");
     for (const [index, group] of groups.entries()) idOf(`groups[${index}]`, group, "Group");
-    throw refused("setgroups");
+    throw notPermitted("setgroups");
   },
   initgroups(user: unknown, extraGroup: unknown): void {
     idOf("user", user, "User");
     idOf("extraGroup", extraGroup, "Group");
-    throw refused("initgroups");
+    throw notPermitted("initgroups");
   },
 };

@@ -3,7 +3,7 @@ import { osConstants } from "../host/constants.ts";
 import { codedError } from "../coded-error.ts";
 
 const NUMBERS: Readonly<Record<string, number>> = osConstants.signals;
-const refuse = process.kill.bind(process);
+const realKill = process.kill.bind(process);
 
 function systemError(code: "ESRCH" | "EINVAL"): Error {
   const error = new Error(`kill ${code}`);
@@ -26,7 +26,7 @@ function signalOf(signal: string | number | undefined): NodeJS.Signals | 0 {
 export function createKill(pid: number, send: (signal: NodeJS.Signals) => void) {
   return function kill(given: unknown, wanted?: string | number): true {
     const target = Number(given);
-    if (given === null || target !== (target | 0)) refuse(given as number);
+    if (given === null || target !== (target | 0)) realKill(given as number);
     const signal = signalOf(wanted);
     // A pid of 0, or the program's own pid negated, targets its own process group.
     if (Math.abs(target) !== pid && target !== 0) throw systemError("ESRCH");

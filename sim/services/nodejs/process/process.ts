@@ -4,15 +4,18 @@ import fs from "node:fs";
 import { isBuiltin } from "node:module";
 import { resolve } from "node:path/posix";
 import { Readable } from "node:stream";
+import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import { Folder } from "../../../engine/world/disks/file-tree.ts";
+import { codedError } from "../coded-error.ts";
 import { createDlopen } from "../addons/dlopen.ts";
-import { fileError } from "../files/file-error.ts";
+import { fileError, type FileProblem } from "../files/file-error.ts";
 import { createTreeWalk } from "../files/tree-walk.ts";
 import { harmlessBinding } from "../internals.ts";
-import type { ProgramInstance } from "../program-instance.ts";
+import { nextTurn, type ProgramInstance } from "../program-instance.ts";
 import { createHrtime } from "../../../engine/nodejs/performance.ts";
 import { refusal } from "../unsimulated-error.ts";
 import { refusedFunctions } from "../unsimulated-functions.ts";
+import type { EndOfProgram } from "./ending.ts";
 import { createLoadEnvFile } from "./environment.ts";
 import { identity } from "./identity.ts";
 import { createKill } from "./kill.ts";
@@ -28,13 +31,7 @@ export interface ProcessOptions {
   readonly file: string;
   readonly args: readonly string[];
   readonly output: ProgramOutput;
-  /** Ends the program immediately. */
-  readonly exit: (code: number) => never;
-  /** Ends the program immediately with SIGABRT. */
-  readonly abort: () => never;
-  /** Delivers a signal to the program. */
-  readonly kill: (signal: NodeJS.Signals) => void;
-  readonly builtIn: (name: string) => object;
+  readonly end: EndOfProgram;
 }
 
 type Capture = (error: unknown) => void;
@@ -51,7 +48,7 @@ const captures = new WeakMap<ProgramProcess, Capture>();
 export const captureOf = (owner: ProgramProcess): Capture | undefined => captures.get(owner);
 
 export function createProcess(instance: ProgramInstance, options: ProcessOptions): ProgramProcess {
-  const { file, args, output, exit, abort, kill, builtIn } = options;
+  const { file, args, output, end } = options;
   const execPath = simulatedPath(process.execPath);
   const bornMs = instance.watch.now().monoMs;
   const pid = PIDS.first + Math.floor(instance.machine.random() * PIDS.count);
@@ -64,7 +61,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     ...MACHINE,
     execPath,
     ...usage,
-    ...createPlace(instance),
+    ...createFolderAndUmask(instance),
     title: "node",
     pid,
     ppid: 1,
@@ -96,9 +93,16 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
       }
       own.reallyExit(own.exitCode || 0);
     },
-    reallyExit: (code: ExitCode) => exit(Number(code ?? 0)),
-    abort,
-    kill: createKill(pid, kill),
+    reallyExit(given: ExitCode) {
+      const code = Number(given ?? 0);
+      end.exit(code);
+      throw new MachineStopped(`${instance.machine.id} has exited with code ${code}`);
+    },
+    abort() {
+      end.abort();
+      throw new MachineStopped(`${instance.machine.id} has aborted`);
+    },
+    kill: createKill(pid, (signal) => void nextTurn(instance, () => end.signal(signal))),
     setUncaughtExceptionCaptureCallback(capture: Capture | null) {
       const isUsual = capture === null || (typeof capture === "function" && !captures.has(own));
       if (!isUsual) throw captureError(capture);
@@ -109,7 +113,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     getBuiltinModule(name: string) {
       // Let Node throw its own error for a name that is not a string.
       if (typeof name !== "string") process.getBuiltinModule(name);
-      return isBuiltin(name) ? builtIn(name) : undefined;
+      return isBuiltin(name) ? instance.builtIn(name) : undefined;
     },
     _getActiveHandles: () => [...instance.connections].map(({ owner }) => owner),
     _getActiveRequests: () => [],
@@ -121,7 +125,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
       if (typeof isEnabled !== "boolean") setSourceMaps(isEnabled);
       (own as { sourceMapsEnabled?: boolean }).sourceMapsEnabled = isEnabled;
     },
-    loadEnvFile: createLoadEnvFile(instance, () => builtIn("fs") as typeof fs),
+    loadEnvFile: createLoadEnvFile(instance),
     binding: (name: string) =>
       harmlessBinding(name) ??
       new Proxy({}, { get: (_, property) => refusal(`process.binding("${name}").${String(property)}`) }),
@@ -162,16 +166,14 @@ const setCapture = process.setUncaughtExceptionCaptureCallback.bind(process);
 function captureError(capture: unknown): Error {
   // Let Node throw its own error for a callback that is not a function.
   if (typeof capture !== "function") setCapture(capture as null);
-  return Object.assign(
-    new Error("process.setupUncaughtExceptionCapture() was called while a capture callback was active"),
-    { code: "ERR_UNCAUGHT_EXCEPTION_CAPTURE_ALREADY_SET" },
-  );
+  const message = "process.setupUncaughtExceptionCapture() was called while a capture callback was active";
+  return codedError("ERR_UNCAUGHT_EXCEPTION_CAPTURE_ALREADY_SET", message);
 }
 
 const MASK_MAX = 0o777;
 
 /** Throws Node's error for an invalid mask. It borrows the error from `chmod`, because a thread may not set the real umask. */
-function refuseMask(given: number | string): void {
+function throwInvalidMask(given: number | string): void {
   try {
     fs.chmodSync("", given);
   } catch (error) {
@@ -180,7 +182,7 @@ function refuseMask(given: number | string): void {
   }
 }
 
-function createPlace(instance: ProgramInstance) {
+function createFolderAndUmask(instance: ProgramInstance) {
   return {
     cwd: () => instance.folder,
 
@@ -188,11 +190,9 @@ function createPlace(instance: ProgramInstance) {
       // Let Node throw its own error for a path that is not a string.
       if (typeof given !== "string") process.chdir(given);
       const place = createTreeWalk(instance).find(given);
-      const problem = typeof place === "string" ? place : place.entry === null ? "ENOENT" : null;
-      if (problem !== null) throw fileError(problem, "chdir", instance.folder, given);
-      if (!((place as { entry: unknown }).entry instanceof Folder)) {
-        throw fileError("ENOTDIR", "chdir", instance.folder, given);
-      }
+      const fail = (problem: FileProblem): Error => fileError(problem, "chdir", instance.folder, given);
+      if (typeof place === "string") throw fail(place);
+      if (!(place.entry instanceof Folder)) throw fail(place.entry === null ? "ENOENT" : "ENOTDIR");
       instance.folder = resolve(instance.folder, given);
     },
 
@@ -200,7 +200,7 @@ function createPlace(instance: ProgramInstance) {
       const before = instance.umask;
       if (given === undefined) return before;
       const mask = typeof given === "string" && /^[0-7]+$/.test(given) ? Number.parseInt(given, 8) : given;
-      if (typeof mask !== "number" || !Number.isInteger(mask) || mask < 0) refuseMask(given);
+      if (typeof mask !== "number" || !Number.isInteger(mask) || mask < 0) throwInvalidMask(given);
       instance.umask = (mask as number) & MASK_MAX;
       return before;
     },

@@ -29,7 +29,7 @@ function optionsOf([type, code, ctor]: readonly unknown[]): WarningOptions {
 }
 
 /** Node's original `emitWarning`, saved because it is patched while programs run. */
-const refuse = process.emitWarning.bind(process) as (...given: readonly unknown[]) => void;
+const realEmitWarning = process.emitWarning.bind(process) as (...given: readonly unknown[]) => void;
 
 function isUsual(warning: unknown, given: readonly unknown[]): boolean {
   if (typeof warning !== "string" && !(warning instanceof Error)) return false;
@@ -42,7 +42,7 @@ function isUsual(warning: unknown, given: readonly unknown[]): boolean {
 export function createEmitWarning(owner: () => ProgramProcess) {
   return function emitWarning(given: string | Error, ...rest: readonly unknown[]): void {
     // Let Node throw its own error for invalid arguments.
-    if (!isUsual(given, rest)) refuse(given, ...rest);
+    if (!isUsual(given, rest)) realEmitWarning(given, ...rest);
     const own = owner();
     const { type, code, detail, ctor = emitWarning } = optionsOf(rest);
     let warning = given as Warning;
@@ -67,7 +67,7 @@ export function createEmitWarning(owner: () => ProgramProcess) {
 
 /** Creates the default `warning` listener, which prints warnings in Node's format. */
 export function createWarningWriter(own: ProgramProcess): (warning: unknown) => void {
-  let isHelped = false;
+  let hasShownHint = false;
   return (warning) => {
     if (!(warning instanceof Error)) return;
     const isDeprecation = warning.name === DEPRECATION;
@@ -78,8 +78,8 @@ export function createWarningWriter(own: ProgramProcess): (warning: unknown) => 
     const text = isTraced && warning.stack ? warning.stack : message;
     const parts = [`(node:${own.pid}) ${code ? `[${code}] ` : ""}${text}`];
     if (typeof detail === "string") parts.push(detail);
-    if (!isTraced && !isHelped) {
-      isHelped = true;
+    if (!isTraced && !hasShownHint) {
+      hasShownHint = true;
       const flag = isDeprecation ? "--trace-deprecation" : "--trace-warnings";
       parts.push(`(Use \`node ${flag} ...\` to show where the warning was created)`);
     }

@@ -239,14 +239,8 @@ function createExtensions({ hooks, resolver: { files }, process }: Loader): Modu
     if (!hooks.hasSync) return textOf(files, file);
     const context = { conditions: CONDITIONS.require };
     const format = file.endsWith(".json") ? "json" : "commonjs";
-    return (
-      sourceText(
-        hooks.sync("load", urlOfName(file), context, (url) => ({
-          format,
-          source: textOf(files, nameOfUrl(url)),
-        })),
-      ) ?? ""
-    );
+    const readFile = (url: string) => ({ format, source: textOf(files, nameOfUrl(url)) });
+    return sourceText(hooks.sync("load", urlOfName(file), context, readFile)) ?? "";
   }
   const extensions: Record<string, Extension> = {
     ".js": (module, file) => void module._compile(read(file), file),

@@ -237,17 +237,13 @@ export class EsModules {
     }
     if (format !== "commonjs")
       throw codedError("ERR_UNKNOWN_MODULE_FORMAT", `Unknown module format: ${format} for URL ${url}`);
-    return new ForeignRecord(
-      isTypeScript(file) && codeOf(files, file, text ?? undefined).kind === "transpiled"
-        ? "transpiled"
-        : "commonjs",
-      () => {
-        if (isOriginal) return url === this.mainUrl ? Module._load(file, null, true) : Module._load(file);
-        const module = Object.assign(new Module(file), { filename: file });
-        module._compile(text, file, "commonjs");
-        return module.exports;
-      },
-    );
+    const isTranspiled = isTypeScript(file) && codeOf(files, file, text ?? undefined).kind === "transpiled";
+    return new ForeignRecord(isTranspiled ? "transpiled" : "commonjs", () => {
+      if (isOriginal) return url === this.mainUrl ? Module._load(file, null, true) : Module._load(file);
+      const module = Object.assign(new Module(file), { filename: file });
+      module._compile(text, file, "commonjs");
+      return module.exports;
+    });
   }
 
   private instantiate(url: string, file: string, code: LinkedCode): SourceRecord {
@@ -267,16 +263,12 @@ export class EsModules {
   private metaOf(url: string): object {
     const parent = parentAt(url);
     const resolve = (specifier: string): string => {
+      const context = this.contextOf({ specifier, attributes: {} }, parent);
+      const last = (name: string) => ({
+        url: isPath(name) ? new URL(name, url).href : this.resolve(name, parent),
+      });
       try {
-        const found = this.loader.hooks.sync(
-          "resolve",
-          specifier,
-          this.contextOf({ specifier, attributes: {} }, parent),
-          (name) => ({
-            url: isPath(name) ? new URL(name, url).href : this.resolve(name, parent),
-          }),
-        );
-        return found.url;
+        return this.loader.hooks.sync("resolve", specifier, context, last).url;
       } catch (error) {
         if (errorCode(error) === "ERR_MODULE_NOT_FOUND" && specifier.startsWith("file:")) return specifier;
         throw error;

@@ -20,32 +20,13 @@ interface Results {
   readonly load: Loaded;
 }
 
+type Kind = keyof Results;
 type Step<T> = (input: string, context: HookContext) => T;
 type Hook = (input: string, context: HookContext, next: Step<unknown>) => unknown;
 
-export type HookSet = Readonly<Partial<Record<keyof Results, Hook>>>;
+export type HookSet = Readonly<Partial<Record<Kind, Hook>>>;
 
-export interface Hooks {
-  readonly hasSync: boolean;
-  readonly hasAsync: boolean;
-  addSync(hooks: HookSet): { deregister(): void };
-  /** Adds asynchronous hooks. Later imports wait until these hooks have loaded. */
-  addAsync(hooks: Promise<HookSet>): void;
-  sync<K extends keyof Results>(
-    kind: K,
-    input: string,
-    context: HookContext,
-    last: Step<Results[K]>,
-  ): Results[K];
-  async<K extends keyof Results>(
-    kind: K,
-    input: string,
-    context: HookContext,
-    last: Step<Results[K]>,
-  ): Promise<Results[K]>;
-}
-
-function chain<T>(sets: readonly HookSet[], kind: keyof Results, last: Step<T>): Step<T> {
+function chain<T>(sets: readonly HookSet[], kind: Kind, last: Step<T>): Step<T> {
   return sets.reduce((next: Step<T>, { [kind]: hook }) => {
     if (hook === undefined) return next;
     return (input, context) =>
@@ -53,27 +34,41 @@ function chain<T>(sets: readonly HookSet[], kind: keyof Results, last: Step<T>):
   }, last);
 }
 
-export function createHooks(): Hooks {
-  let syncSets: readonly HookSet[] = [];
-  const asyncSets: Promise<HookSet>[] = [];
-  return {
-    get hasSync() {
-      return syncSets.length > 0;
-    },
-    get hasAsync() {
-      return asyncSets.length > 0;
-    },
-    addSync(hooks) {
-      syncSets = [...syncSets, hooks];
-      return { deregister: () => void (syncSets = syncSets.filter((each) => each !== hooks)) };
-    },
-    addAsync: (hooks) => void asyncSets.push(hooks),
-    sync: (kind, input, context, last) => chain(syncSets, kind, last)(input, context),
-    async async(kind, input, context, last) {
-      const rest = chain(syncSets, kind, last);
-      return chain(await Promise.all(asyncSets), kind, async (...given) => rest(...given))(input, context);
-    },
-  };
+export class Hooks {
+  private syncSets: readonly HookSet[] = [];
+  private readonly asyncSets: Promise<HookSet>[] = [];
+
+  get hasSync(): boolean {
+    return this.syncSets.length > 0;
+  }
+
+  get hasAsync(): boolean {
+    return this.asyncSets.length > 0;
+  }
+
+  addSync(hooks: HookSet): { deregister(): void } {
+    this.syncSets = [...this.syncSets, hooks];
+    return { deregister: () => void (this.syncSets = this.syncSets.filter((each) => each !== hooks)) };
+  }
+
+  /** Adds asynchronous hooks. Later imports wait until these hooks have loaded. */
+  addAsync(hooks: Promise<HookSet>): void {
+    this.asyncSets.push(hooks);
+  }
+
+  sync<K extends Kind>(kind: K, input: string, context: HookContext, last: Step<Results[K]>): Results[K] {
+    return chain(this.syncSets, kind, last)(input, context);
+  }
+
+  async async<K extends Kind>(
+    kind: K,
+    input: string,
+    context: HookContext,
+    last: Step<Results[K]>,
+  ): Promise<Results[K]> {
+    const rest = chain(this.syncSets, kind, last);
+    return chain(await Promise.all(this.asyncSets), kind, async (...given) => rest(...given))(input, context);
+  }
 }
 
 export function sourceText({ source = null }: Loaded): string | null {

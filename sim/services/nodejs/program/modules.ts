@@ -4,13 +4,13 @@ import { join } from "node:path/posix";
 import { createModuleClass } from "./common-modules.ts";
 import { EsModules } from "./es-modules.ts";
 import { likeOriginals } from "../like-original.ts";
-import { createHooks, type Hooks, type HookSet, urlOfName } from "./hooks.ts";
+import { Hooks, type HookSet, urlOfName } from "./hooks.ts";
 import type { Loader } from "./loader.ts";
 import { codeOf, declaredFormat, isEsModule, type ModuleCode } from "./module-code.ts";
 import { REJECTION_MODE } from "../process/program-process.ts";
 import { parseNodeOptions } from "./node-options.ts";
 import type { ModuleFiles } from "./resolve/module-files.ts";
-import { createResolver } from "./resolve/resolver.ts";
+import { Resolver } from "./resolve/resolver.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { Scope } from "./scope.ts";
 import type { Import, LoadSettings, Modules } from "./module-access.ts";
@@ -41,8 +41,8 @@ interface Registering {
 
 export function createModules({ scope, files, builtIn, evaluating }: ModuleHost): Modules {
   const process = scope.global["process"] as NodeJS.Process;
-  const resolver = createResolver(files);
-  const hooks = createHooks();
+  const resolver = new Resolver(files);
+  const hooks = new Hooks();
   const here = (): string => join(process.cwd(), "noop.js");
   let settings: LoadSettings = {};
 
@@ -91,7 +91,7 @@ export function createModules({ scope, files, builtIn, evaluating }: ModuleHost)
   ): void {
     const isUrl = typeof parent === "string" || parent instanceof URL;
     const { parentURL = here(), data } = isUrl ? { ...options, parentURL: parent } : (parent ?? {});
-    ofHooks ??= createRegistry(createHooks()).es;
+    ofHooks ??= createRegistry(new Hooks()).es;
     hooks.addAsync(
       ofHooks
         .importAt(String(parentURL))(specifier)

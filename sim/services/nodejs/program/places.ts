@@ -17,13 +17,6 @@ interface Places {
 /** The position mappings of every file that any program has loaded. */
 export const placesByFile = new Map<string, Places>();
 
-const sourceMapOf = (file: string, mappings: string): object => ({
-  version: 3,
-  sources: [file],
-  names: [],
-  mappings,
-});
-
 /** Maps a position in compiled JavaScript to the original source, and formats it as `file:line:column`. */
 export const writtenPlace = (file: string, position: Position): string =>
   [file, ...inSource(file, position)].join(":");
@@ -61,7 +54,8 @@ const originalOf = ({ originalLine = 0, originalColumn = 0 }: Partial<SourceMapp
 function entryAt(file: string, [line, column]: Position): Partial<SourceMapping> | null {
   const places = placesByFile.get(file);
   if (places?.mappings === undefined) return null;
-  places.decoded ??= new SourceMap(sourceMapOf(file, places.mappings) as SourceMapPayload);
+  const payload: object = { version: 3, sources: [file], names: [], mappings: places.mappings };
+  places.decoded ??= new SourceMap(payload as SourceMapPayload);
   return places.decoded.findEntry(line - 1, column - 1);
 }
 

@@ -97,7 +97,7 @@ export function createScope(global: GlobalObject, bcryptRound = rememberedRound)
     global,
     enter({ make, makesFunctions }, load) {
       const evaluate = (code: string): unknown => scope.enter(compileExpression(code), load);
-      const ownFunction = makesFunctions ? createFunction(global, SCOPED_NAMES, evaluate) : Function;
+      const ownFunction = makesFunctions ? createFunction(global, evaluate) : Function;
       const [value, refresh] = make(
         Object.assign(load, { script, bcryptRound }),
         ownFunction,
@@ -135,19 +135,14 @@ type Work = (...args: readonly unknown[]) => unknown;
 /**
  * The `Function` constructor for one program instance. The functions that it creates see the program's globals, like the rest of
  * its code.
- * @param names the globals that each program has its own copy of
  * @param evaluate evaluates an expression with the program's globals
  */
-function createFunction(
-  global: object,
-  names: readonly string[],
-  evaluate: (code: string) => unknown,
-): FunctionConstructor {
+function createFunction(global: object, evaluate: (code: string) => unknown): FunctionConstructor {
   function make(parts: readonly unknown[]): Work {
     // The real constructor throws if the source has a syntax error.
     const real = Reflect.construct(Function, parts) as Work;
     const text = String(real);
-    const usesGlobals = text.includes("import") || names.some((name) => text.includes(name));
+    const usesGlobals = text.includes("import") || SCOPED_NAMES.some((name) => text.includes(name));
     const usesThis = /\bthis\b/.test(text) && !/\{\s*["']use strict["']/.test(text);
     const made = usesGlobals ? (evaluate(text) as Work) : real;
     if (!usesThis) return made;

@@ -43,14 +43,17 @@ export function ownSources(file: string): readonly OwnSource[] {
   return [...sources.values()];
 }
 
+function stringLiteralsIn(program: Node): string[] {
+  const texts: string[] = [];
+  walk(program, (node) => {
+    if (node.type === "Literal" && typeof node.value === "string") texts.push(node.value);
+  });
+  return texts;
+}
+
 /** The string literals in a program's own files. @throws ProgramError */
 export function textsIn(file: string): readonly string[] {
-  const texts = new Set<string>();
-  for (const { program } of ownSources(file))
-    walk(program, (node) => {
-      if (node.type === "Literal" && typeof node.value === "string") texts.add(node.value);
-    });
-  return [...texts];
+  return [...new Set(ownSources(file).flatMap(({ program }) => stringLiteralsIn(program)))];
 }
 
 /** Larger package files are skipped, because they are bundles, such as a web UI. */
@@ -63,15 +66,13 @@ const loadedFromPackages = (): string[] =>
 
 /** Returns the string literals in the package files that programs have loaded so far, considering only files that match `wanted`. */
 export function textsInPackages(wanted: RegExp): readonly string[] {
-  const texts = new Set<string>();
-  for (const path of loadedFromPackages().toSorted()) {
+  const paths = loadedFromPackages().toSorted();
+  const texts = paths.flatMap((path) => {
     const text = projectFiles.kindOf(path) === "file" && !isOfSimulator(path) ? projectFiles.read(path) : "";
-    if (text.length > PACKAGE_FILE_LENGTH_MAX || !wanted.test(text)) continue;
-    walk(oxc().parseSync(path, text, { sourceType: "unambiguous" }).program, (node) => {
-      if (node.type === "Literal" && typeof node.value === "string") texts.add(node.value);
-    });
-  }
-  return [...texts];
+    if (text.length > PACKAGE_FILE_LENGTH_MAX || !wanted.test(text)) return [];
+    return stringLiteralsIn(oxc().parseSync(path, text, { sourceType: "unambiguous" }).program);
+  });
+  return [...new Set(texts)];
 }
 
 /**

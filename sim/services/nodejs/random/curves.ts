@@ -1,5 +1,6 @@
 /** Generates elliptic curve keys and signatures from the run's seeded randomness. */
 import crypto, { type KeyObject } from "node:crypto";
+import { der } from "./der.ts";
 
 /** Returns `size` bytes of seeded randomness. */
 export type Draw = (size: number) => Buffer;
@@ -105,12 +106,7 @@ function derOf(numbers: readonly Buffer[]): Buffer {
     const first = number.findIndex((byte) => byte !== 0);
     const short = number.subarray(first === -1 ? number.length - 1 : first);
     // Prepend a zero byte if the high bit is set, or DER would read the number as negative.
-    const value = (short[0] as number) >= 0x80 ? Buffer.concat([Buffer.of(0), short]) : short;
-    return Buffer.concat([Buffer.of(0x02, value.length), value]);
+    return (short[0] as number) >= 0x80 ? der("integer", Buffer.of(0), short) : der("integer", short);
   });
-  const whole = Buffer.concat(parts);
-  return Buffer.concat([
-    whole.length < 0x80 ? Buffer.of(0x30, whole.length) : Buffer.of(0x30, 0x81, whole.length),
-    whole,
-  ]);
+  return der("sequence", ...parts);
 }

@@ -28,11 +28,15 @@ export function createRandomness(instance: ProgramInstance, later: (work: () => 
     later,
     nextTick: (work) => process.nextTick(work),
   });
-  const keys = createKeys(draw);
-  const own = { ...keys, ...createSignatures(draw), ...createExchanges(draw), ...createDerivations() };
+  const own = {
+    ...createKeys(draw),
+    ...createSignatures(draw),
+    ...createExchanges(draw),
+    ...createDerivations(),
+  };
 
   const webCrypto = Object.create(globalThis.crypto, {
-    subtle: { value: createSubtle({ ...createSubtleRandomness(draw, keys), deriveBits }) },
+    subtle: { value: createSubtle({ ...createSubtleRandomness(draw), deriveBits }) },
     getRandomValues: { value: functions.getRandomValues, writable: true, configurable: true },
     randomUUID: { value: functions.randomUUID, writable: true, configurable: true },
   }) as typeof globalThis.crypto;

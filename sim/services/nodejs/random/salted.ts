@@ -24,21 +24,22 @@ export function signWithSalt(
   const modulusBits = key.asymmetricKeyDetails?.modulusLength ?? 0;
   // The encoded message is one bit shorter than the modulus, so that its value is smaller.
   const size = Math.ceil((modulusBits - 1) / 8);
-  const room = size - digest.length - 2;
-  const isSaid = saltLength !== undefined && saltLength >= 0;
-  const saltSize = isSaid ? saltLength : saltLength === RSA_PSS_SALTLEN_DIGEST ? digest.length : room;
-  if (saltSize < 0 || saltSize > room) return null;
+  const saltSizeMax = size - digest.length - 2;
+  const isExplicit = saltLength !== undefined && saltLength >= 0;
+  const defaultSize = saltLength === RSA_PSS_SALTLEN_DIGEST ? digest.length : saltSizeMax;
+  const saltSize = isExplicit ? saltLength : defaultSize;
+  if (saltSize < 0 || saltSize > saltSizeMax) return null;
 
   const salt = draw(saltSize);
-  const proof = digestOf(Buffer.alloc(8), digest, salt);
-  const block = Buffer.concat([Buffer.alloc(room - saltSize), Buffer.of(1), salt]);
+  const saltedHash = digestOf(Buffer.alloc(8), digest, salt);
+  const block = Buffer.concat([Buffer.alloc(saltSizeMax - saltSize), Buffer.of(1), salt]);
   for (let at = 0, count = 0; at < block.length; count++) {
-    for (const byte of digestOf(proof, Buffer.of(0, 0, 0, count))) {
+    for (const byte of digestOf(saltedHash, Buffer.of(0, 0, 0, count))) {
       if (at < block.length) block[at] = (block[at++] as number) ^ byte;
     }
   }
   block[0] = (block[0] as number) & (0xff >> (8 * size - (modulusBits - 1)));
-  const message = Buffer.concat([block, proof, Buffer.of(LAST_BYTE)]);
+  const message = Buffer.concat([block, saltedHash, Buffer.of(LAST_BYTE)]);
   const whole = Buffer.concat([Buffer.alloc(Math.ceil(modulusBits / 8) - size), message]);
   return crypto.privateEncrypt({ key: plainKey(key), padding: RSA_NO_PADDING }, whole);
 }

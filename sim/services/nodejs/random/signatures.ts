@@ -10,21 +10,10 @@ interface KeyOptions {
   readonly saltLength?: number;
 }
 type Key = crypto.KeyLike & KeyOptions;
-type Callback = (error: Error | null, signature?: Buffer) => void;
 
-export interface Signatures {
-  sign(
-    algorithm: string | null | undefined,
-    data: Uint8Array,
-    key: Key,
-    callback?: Callback,
-  ): Buffer | undefined;
-  createSign(algorithm: string, options?: object): crypto.Sign;
-}
-
-export function createSignatures(draw: Draw): Signatures {
+export function createSignatures(draw: Draw) {
   /** Signs with seeded randomness. Returns null if the algorithm is deterministic or unsupported here, so that Node signs instead. */
-  function signByPlan(algorithm: string | null | undefined, data: Uint8Array, key: Key): Buffer | null {
+  function signSeeded(algorithm: string | null | undefined, data: Uint8Array, key: Key): Buffer | null {
     if (typeof algorithm !== "string") return null;
     const given = key.key instanceof crypto.KeyObject ? key.key : key;
     const secret: KeyObject = given instanceof crypto.KeyObject ? given : crypto.createPrivateKey(given);
@@ -35,8 +24,9 @@ export function createSignatures(draw: Draw): Signatures {
   }
 
   return {
-    sign: (algorithm, data, key) => signByPlan(algorithm, data, key) ?? crypto.sign(algorithm, data, key),
-    createSign(algorithm, options) {
+    sign: (algorithm: string | null | undefined, data: Uint8Array, key: Key): Buffer =>
+      signSeeded(algorithm, data, key) ?? crypto.sign(algorithm, data, key),
+    createSign(algorithm: string, options?: object): crypto.Sign {
       const real = crypto.createSign(algorithm, options);
       const parts: Buffer[] = [];
       const update = real.update.bind(real) as (data: unknown, encoding?: BufferEncoding) => crypto.Sign;
@@ -48,7 +38,7 @@ export function createSignatures(draw: Draw): Signatures {
         },
         sign(key: Key, encoding?: BufferEncoding): unknown {
           const name = algorithm.replace(/^(?:ecdsa-with-|RSA-)/i, "");
-          const signature = signByPlan(name, Buffer.concat(parts), key);
+          const signature = signSeeded(name, Buffer.concat(parts), key);
           if (signature === null)
             return crypto.Sign.prototype.sign.call(real, key as never, encoding as never);
           return encoding === undefined ? signature : signature.toString(encoding);

@@ -1,7 +1,7 @@
 /** Implements the random operations of `crypto.subtle` with the run's seeded randomness. */
 import crypto, { type KeyObject, type webcrypto } from "node:crypto";
 import { curveOf, type Draw, signOnCurve } from "./curves.ts";
-import type { Keys } from "./keys.ts";
+import { createPrivateKey } from "./keys.ts";
 import { signWithSalt } from "./salted.ts";
 
 interface Algorithm {
@@ -14,7 +14,7 @@ interface Algorithm {
 }
 
 /** The key usages that apply only to the public key of a pair. */
-const OPEN_USAGES: ReadonlySet<string> = new Set(["verify", "encrypt", "wrapKey"]);
+const PUBLIC_USAGES: ReadonlySet<string> = new Set(["verify", "encrypt", "wrapKey"]);
 /** The block size of each hash, which is the default length of an HMAC key. */
 const BLOCK_BYTES: Readonly<Record<string, number>> = {
   "SHA-1": 64,
@@ -23,7 +23,7 @@ const BLOCK_BYTES: Readonly<Record<string, number>> = {
   "SHA-512": 128,
 };
 
-export function createSubtleRandomness(draw: Draw, keys: Keys) {
+export function createSubtleRandomness(draw: Draw) {
   const { subtle } = globalThis.crypto;
 
   function secretBytes({ name, length, hash }: Algorithm): number | null {
@@ -32,19 +32,11 @@ export function createSubtleRandomness(draw: Draw, keys: Keys) {
     return length === undefined ? (BLOCK_BYTES[nameOf(hash)] ?? null) : Math.ceil(length / 8);
   }
 
-  function pairOf({ name, namedCurve, modulusLength }: Algorithm): { readonly privateKey: KeyObject } | null {
-    if (name.startsWith("RSA")) {
-      return keys.generateKeyPairSync("rsa", { modulusLength: modulusLength ?? 0 }) as {
-        privateKey: KeyObject;
-      };
-    }
-    const isCurve = name === "ECDSA" || name === "ECDH";
-    if (isCurve ? curveOf(namedCurve ?? "") === undefined : !/^(?:Ed|X)(?:25519|448)$/.test(name))
-      return null;
-    const type = isCurve ? "ec" : name.toLowerCase();
-    return keys.generateKeyPairSync(type, isCurve && namedCurve !== undefined ? { namedCurve } : {}) as {
-      privateKey: KeyObject;
-    };
+  function privateKeyFor({ name, namedCurve = "", modulusLength = 0 }: Algorithm): KeyObject | null {
+    if (name.startsWith("RSA")) return createPrivateKey(draw, "rsa", { modulusLength });
+    if (name === "ECDSA" || name === "ECDH")
+      return curveOf(namedCurve) === undefined ? null : createPrivateKey(draw, "ec", { namedCurve });
+    return /^(?:Ed|X)(?:25519|448)$/.test(name) ? createPrivateKey(draw, name.toLowerCase(), {}) : null;
   }
 
   /** Maps each private `CryptoKey` to its key material, which Node does not expose for a non-extractable key. */
@@ -56,18 +48,13 @@ export function createSubtleRandomness(draw: Draw, keys: Keys) {
     extractable: boolean,
     usages: readonly webcrypto.KeyUsage[],
   ): Promise<webcrypto.CryptoKeyPair> {
-    const open = crypto.createPublicKey(secret).export({ format: "der", type: "spki" });
-    const closed = secret.export({ format: "der", type: "pkcs8" });
-    const isOpen = (usage: string): boolean => OPEN_USAGES.has(usage);
+    const publicDer = crypto.createPublicKey(secret).export({ format: "der", type: "spki" });
+    const privateDer = secret.export({ format: "der", type: "pkcs8" });
+    const isPublic = (usage: string): boolean => PUBLIC_USAGES.has(usage);
+    const privateUsages = usages.filter((usage) => !isPublic(usage));
     const pair = {
-      publicKey: await subtle.importKey("spki", open, algorithm, true, usages.filter(isOpen)),
-      privateKey: await subtle.importKey(
-        "pkcs8",
-        closed,
-        algorithm,
-        extractable,
-        usages.filter((usage) => !isOpen(usage)),
-      ),
+      publicKey: await subtle.importKey("spki", publicDer, algorithm, true, usages.filter(isPublic)),
+      privateKey: await subtle.importKey("pkcs8", privateDer, algorithm, extractable, privateUsages),
     };
     secrets.set(pair.privateKey, secret);
     return pair;
@@ -82,8 +69,8 @@ export function createSubtleRandomness(draw: Draw, keys: Keys) {
       const algorithm = typeof given === "string" ? { name: given } : given;
       const size = secretBytes(algorithm);
       if (size !== null) return subtle.importKey("raw", draw(size), algorithm, extractable, [...usages]);
-      const pair = pairOf(algorithm);
-      return pair === null ? null : importPair(pair.privateKey, algorithm, extractable, usages);
+      const secret = privateKeyFor(algorithm);
+      return secret === null ? null : importPair(secret, algorithm, extractable, usages);
     },
 
     sign(

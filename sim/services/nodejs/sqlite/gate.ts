@@ -3,6 +3,7 @@
  * ends. If the garbage collector closed one, it would write files at a nondeterministic time.
  */
 import { resolve } from "node:path/posix";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { MachineStopped } from "../../../engine/world/machines/hooks.ts";
 import type { Gate } from "../addons/membrane.ts";
@@ -10,10 +11,10 @@ import type { Native } from "../addons/native-call.ts";
 import { type ProgramInstance, runningInstance } from "../program-instance.ts";
 import { buildVfs } from "./build-vfs.ts";
 import type { Connection, NativeCalls } from "./library.ts";
-import { createVfs, type Vfs } from "./vfs.ts";
+import { Vfs } from "./vfs.ts";
 import { pathOfUrl } from "../host/paths.ts";
 
-/** The databases that the programs of one machine have opened, for `databases/sqlite/store.ts`. */
+/** The SQLite databases that the programs of one machine have opened, so that the simulator can read their rows. */
 export interface OpenedDatabases {
   /** For each database path, a function that opens another connection, which closes when the given program ends. */
   readonly files: Map<string, (instance: ProgramInstance) => Connection>;
@@ -27,8 +28,7 @@ export const IN_MEMORY = ":memory:";
 const opened = new WeakMap<FileTree, OpenedDatabases>();
 
 export function sqliteOn(disk: FileTree): OpenedDatabases {
-  if (!opened.has(disk)) opened.set(disk, { files: new Map(), inMemory: null, listener: null });
-  return opened.get(disk) as OpenedDatabases;
+  return memoized(opened, disk, () => ({ files: new Map(), inMemory: null, listener: null }));
 }
 
 /** @param name the database name that the program passed: a path, a URL or a SQLite URI */
@@ -75,7 +75,7 @@ function loadBridge(instance: ProgramInstance): Bridge {
   const bridge: Bridge = {
     file,
     addon: module.exports,
-    vfs: createVfs(),
+    vfs: new Vfs(),
     extended: new WeakSet(),
     ending: null,
   };
@@ -96,7 +96,7 @@ export function createSqliteGate(
   argumentsFor: (path: string) => readonly unknown[],
   isOwn = false,
 ): Gate {
-  /** Open iterators are tracked because they must be closed before their connections. */
+  /** Row iterators are tracked because they must be closed before their connections. */
   const iterators = new Set<Iterator<unknown>>();
   const connections = new Set<Connection>();
   /** Saves the error that a callback threw. V8 would lose it when SQLite rolls back, because the rollback runs JavaScript. */

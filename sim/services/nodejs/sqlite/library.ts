@@ -48,8 +48,8 @@ const cString = (text: string): Buffer => Buffer.from(`${text}\0`);
 export const exportsSqlite = (native: NativeCalls, file: string): boolean =>
   native.find(cString(file), cString("sqlite3_open_v2")) !== 0n;
 
-/** Creates a connection class for the loaded addon at `file`. Its methods throw `SqliteFailure`. */
-export function connectionClassOf(native: NativeCalls, file: string) {
+/** Wraps the C functions of the SQLite in the loaded addon at `file`. Their names are given without the prefix `sqlite3_`. */
+function sqliteFunctionsOf(native: NativeCalls, file: string) {
   const addresses = new Map<string, bigint>();
   function addressOf(name: string): bigint {
     const address = addresses.get(name) ?? native.find(cString(file), cString(`sqlite3_${name}`));
@@ -78,15 +78,16 @@ export function connectionClassOf(native: NativeCalls, file: string) {
       return Number(native.bindDouble(addressOf("bind_double"), statement, at, value));
     // Append a zero byte, because an empty buffer has a null address, which SQLite would bind as NULL.
     const bytes = typeof value === "string" ? cString(value) : Buffer.concat([value, Buffer.of(0)]);
-    return int(
-      typeof value === "string" ? "bind_text" : "bind_blob",
-      statement,
-      at,
-      bytes,
-      bytes.length - 1,
-      COPY,
-    );
+    const name = typeof value === "string" ? "bind_text" : "bind_blob";
+    return int(name, statement, at, bytes, bytes.length - 1, COPY);
   }
+
+  return { word, int, text, columnOf, bindOne };
+}
+
+/** Creates a connection class for the loaded addon at `file`. Its methods throw `SqliteFailure`. */
+export function connectionClassOf(native: NativeCalls, file: string) {
+  const { word, int, text, columnOf, bindOne } = sqliteFunctionsOf(native, file);
 
   return class SqliteConnection implements Connection {
     /** The `sqlite3*` pointer, or 0 once the connection is closed. */

@@ -4,6 +4,7 @@
  */
 import type { EventEmitter } from "node:events";
 import { isDate, isRegExp } from "node:util/types";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ProgramInstance } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { createSqliteGate, nativeCallsFor } from "./gate.ts";
@@ -20,6 +21,7 @@ import {
 import { WorkQueue } from "./sqlite3-work.ts";
 
 type Callback = ((...args: unknown[]) => unknown) | undefined;
+type Done = (failure: SqliteFailure | undefined) => void;
 type Connection = InstanceType<ConnectionClass>;
 
 /** The names of SQLite's result codes, indexed by number. */
@@ -103,7 +105,7 @@ class Schedule {
   pending = 0;
   readonly owner: object;
   readonly work: WorkQueue;
-  readonly #waiting: { begin: () => void; isExclusive: boolean; refuse: () => Callback }[] = [];
+  readonly #waiting: { begin: () => void; isExclusive: boolean; reject: () => Callback }[] = [];
 
   constructor(owner: object, work: WorkQueue) {
     this.owner = owner;
@@ -114,22 +116,17 @@ class Schedule {
     return this.work.connection as Connection;
   }
 
-  /** @param refuse runs instead of `begin` if the database is closed, and returns the callback that gets the error */
-  add(begin: () => void, isExclusive: boolean, refuse: () => Callback): void {
-    if (!this.isOpen && this.isLocked) return fail(this.owner, misuse("Database is closed"), refuse());
+  /** @param reject runs instead of `begin` if the database is closed, and returns the callback that gets the error */
+  add(begin: () => void, isExclusive: boolean, reject: () => Callback): void {
+    if (!this.isOpen && this.isLocked) return fail(this.owner, misuse("Database is closed"), reject());
     if (!this.isOpen || ((this.isLocked || isExclusive || this.isSerial) && this.pending > 0))
-      return void this.#waiting.push({ begin, isExclusive: isExclusive || this.isSerial, refuse });
+      return void this.#waiting.push({ begin, isExclusive: isExclusive || this.isSerial, reject });
     this.isLocked = isExclusive;
     begin();
   }
 
-  addExclusive(
-    work: () => void,
-    callback: Callback,
-    done: (failure: SqliteFailure | undefined) => void,
-    sql?: string,
-  ): void {
-    const after = (failure: SqliteFailure | undefined): void => {
+  addExclusive(work: () => void, callback: Callback, done: Done, sql?: string): void {
+    const after: Done = (failure) => {
       this.pending--;
       done(failure);
       this.goOn();
@@ -147,7 +144,7 @@ class Schedule {
       return fail(
         this.owner,
         misuse("Database handle is closed"),
-        ...waiting.splice(0).map(({ refuse }) => refuse()),
+        ...waiting.splice(0).map(({ reject }) => reject()),
       );
     for (let next; this.isOpen && (next = waiting[0]);) {
       if ((this.isLocked || next.isExclusive) && this.pending > 0) return;
@@ -283,157 +280,161 @@ function databaseClass(
   };
 }
 
+/** A prepared statement, with the calls that wait for it to be prepared or to finish an earlier call. */
+class StatementQueue {
+  /** Whether `get` has already read past the last row. */
+  isDone = false;
+  readonly database: Schedule;
+  readonly #owner: object;
+  readonly #sql: string;
+  readonly #waiting: { begin: () => void; callback: Callback }[] = [];
+  #handle = 0n;
+  #isPrepared = false;
+  #isLocked = true;
+  #isFinalized = false;
+
+  constructor(owner: object, database: Schedule, sql: string) {
+    this.#owner = owner;
+    this.database = database;
+    this.#sql = sql;
+  }
+
+  prepare(callback: Callback): void {
+    const compile = (): void => void ([this.#handle] = this.database.connection.compile(this.#sql));
+    const done: Done = (failure) => {
+      this.#isPrepared = failure === undefined;
+      finish(this.#owner, failure, callback);
+      if (failure !== undefined) this.finalize();
+    };
+    const reject = (): Callback => {
+      this.finalize();
+      return callback;
+    };
+    this.database.add(() => this.begin(compile, done), false, reject);
+  }
+
+  begin(work: (isRetry: boolean) => void, done: Done): void {
+    const { database } = this;
+    this.#isLocked = true;
+    database.pending++;
+    const after: Done = (failure) => {
+      done(failure);
+      this.#isLocked = false;
+      database.pending--;
+      this.#goOn();
+      database.goOn();
+    };
+    database.work.add(work, after, this.#sql);
+  }
+
+  add(begin: () => void, callback: Callback): void {
+    if (this.#isPrepared && !this.#isLocked && !this.#isFinalized) return begin();
+    this.#waiting.push({ begin, callback });
+    if (this.#isFinalized) this.#goOn();
+  }
+
+  #goOn(): void {
+    // If preparing the statement failed, that error was already reported, so drop the waiting calls silently.
+    const dropped = this.#isFinalized ? this.#waiting.splice(0) : [];
+    if (this.#isPrepared && dropped.length > 0)
+      fail(this.#owner, misuse("Statement is already finalized"), ...dropped.map(({ callback }) => callback));
+    while (this.#isPrepared && !this.#isLocked && this.#waiting.length > 0) this.#waiting.shift()?.begin();
+  }
+
+  finalize(): void {
+    this.#isFinalized = true;
+    this.#goOn();
+    this.database.work.connection?.finalize(this.#handle);
+  }
+
+  /** Queues a job that binds the parameters and runs `work`. `done` receives the result on success. */
+  call<T>(
+    args: readonly unknown[],
+    work: (hasParameters: boolean) => T,
+    done: (result: T, callback: Callback) => void,
+  ): object {
+    const [parameters, callback] = parametersOf(args);
+    let result: T;
+    const attempt = (isRetry: boolean): void => {
+      if (isRetry) this.reset();
+      this.bind(parameters);
+      result = work(parameters.length > 0);
+    };
+    const after: Done = (failure) =>
+      failure ? fail(this.#owner, failure, callback) : done(result, callback);
+    this.add(() => this.begin(attempt, after), callback);
+    return this.#owner;
+  }
+
+  bind(parameters: Parameters): void {
+    this.database.connection.bind(this.#handle, parameters);
+  }
+
+  reset(): void {
+    this.isDone = false;
+    this.database.connection.reset(this.#handle);
+  }
+
+  step(): object | undefined {
+    const row = this.database.connection.step(this.#handle);
+    this.isDone = row === undefined;
+    return row;
+  }
+
+  /** @param rows filled in place, so that the caller keeps the rows that were read before an error */
+  readInto(rows: object[]): object[] {
+    this.reset();
+    rows.length = 0;
+    for (let row; (row = this.step());) rows.push(row);
+    return rows;
+  }
+}
+
+/** Each program gets its own class, because the `sqlite3` package modifies the prototype. */
 function statementClass() {
   return class Statement {
-    readonly #database: Schedule;
-    readonly #sql: string;
-    readonly #waiting: { begin: () => void; callback: Callback }[] = [];
-    #handle = 0n;
-    #isPrepared = false;
-    #isLocked = true;
-    #isFinalized = false;
-    /** Whether `get` has already read past the last row. */
-    #isDone = false;
+    readonly #queue: StatementQueue;
 
     constructor(database: unknown, sql: unknown, callback?: unknown) {
-      const own = schedules.get(database as object);
-      if (own === undefined) throw new TypeError("Database object expected");
+      const schedule = schedules.get(database as object);
+      if (schedule === undefined) throw new TypeError("Database object expected");
       if (typeof sql !== "string") throw new TypeError("SQL query expected");
       if (callback !== undefined && typeof callback !== "function") throw new TypeError("Callback expected");
       Object.defineProperty(this, "sql", { value: sql });
-      this.#database = own;
-      this.#sql = sql;
-      const begin = (): void =>
-        this.#begin(
-          () => void ([this.#handle] = own.connection.compile(sql)),
-          (failure) => {
-            this.#isPrepared = failure === undefined;
-            finish(this, failure, callback as Callback);
-            if (failure !== undefined) this.#finalize();
-          },
-        );
-      own.add(begin, false, () => {
-        this.#finalize();
-        return callback as Callback;
-      });
+      this.#queue = new StatementQueue(this, schedule, sql);
+      this.#queue.prepare(callback as Callback);
     }
 
-    #begin(work: (isRetry: boolean) => void, done: (failure: SqliteFailure | undefined) => void): void {
-      const database = this.#database;
-      this.#isLocked = true;
-      database.pending++;
-      const after = (failure: SqliteFailure | undefined): void => {
-        done(failure);
-        this.#isLocked = false;
-        database.pending--;
-        this.#goOn();
-        database.goOn();
-      };
-      database.work.add(work, after, this.#sql);
+    bind(...args: unknown[]): object {
+      const work = (): void => void (this.#queue.isDone = false);
+      return this.#queue.call(args, work, (_, callback) => callback?.call(this, null));
     }
 
-    #add(begin: () => void, callback: Callback): void {
-      if (this.#isPrepared && !this.#isLocked && !this.#isFinalized) return begin();
-      this.#waiting.push({ begin, callback });
-      if (this.#isFinalized) this.#goOn();
-    }
-
-    #goOn(): void {
-      // If preparing the statement failed, that error was already reported, so drop the waiting calls silently.
-      const dropped = this.#isFinalized ? this.#waiting.splice(0) : [];
-      if (this.#isPrepared && dropped.length > 0)
-        fail(this, misuse("Statement is already finalized"), ...dropped.map(({ callback }) => callback));
-      while (this.#isPrepared && !this.#isLocked && this.#waiting.length > 0) this.#waiting.shift()?.begin();
-    }
-
-    #finalize(): void {
-      this.#isFinalized = true;
-      this.#goOn();
-      this.#database.work.connection?.finalize(this.#handle);
-    }
-
-    /** Queues a job that binds the parameters and runs `work`. `done` receives the result on success. */
-    #call<T>(
-      args: readonly unknown[],
-      work: (hasParameters: boolean) => T,
-      done: (result: T, callback: Callback) => void,
-    ): this {
-      const [parameters, callback] = parametersOf(args);
-      let result: T;
-      const attempt = (isRetry: boolean): void => {
-        if (isRetry) this.#reset();
-        this.#database.connection.bind(this.#handle, parameters);
-        result = work(parameters.length > 0);
-      };
-      this.#add(
-        () =>
-          this.#begin(attempt, (failure) =>
-            failure ? fail(this, failure, callback) : done(result, callback),
-          ),
-        callback,
-      );
-      return this;
-    }
-
-    #reset(): void {
-      this.#isDone = false;
-      this.#database.connection.reset(this.#handle);
-    }
-
-    #step(): object | undefined {
-      const row = this.#database.connection.step(this.#handle);
-      this.#isDone = row === undefined;
-      return row;
-    }
-
-    bind(...args: unknown[]): this {
-      return this.#call(
-        args,
-        () => void (this.#isDone = false),
-        (_, callback) => callback?.call(this, null),
-      );
-    }
-
-    reset(...args: unknown[]): this {
+    reset(...args: unknown[]): object {
       const callback = callbackAt(args, 0);
-      return this.#call(
-        callback ? [callback] : [],
-        () => this.#reset(),
-        () => callback?.call(this, null),
-      );
+      const work = (): void => this.#queue.reset();
+      return this.#queue.call(callback ? [callback] : [], work, () => callback?.call(this, null));
     }
 
-    get(...args: unknown[]): this {
-      return this.#call(
-        args,
-        (hasParameters) => (this.#isDone && !hasParameters ? undefined : this.#step()),
-        (row, callback) => callback?.call(this, null, ...(row ? [row] : [])),
-      );
+    get(...args: unknown[]): object {
+      const queue = this.#queue;
+      const work = (hasParameters: boolean) => (queue.isDone && !hasParameters ? undefined : queue.step());
+      return queue.call(args, work, (row, callback) => callback?.call(this, null, ...(row ? [row] : [])));
     }
 
-    run(...args: unknown[]): this {
+    run(...args: unknown[]): object {
+      const queue = this.#queue;
       const work = () => {
-        this.#reset();
-        this.#step();
-        return this.#database.connection.lastChange();
+        queue.reset();
+        queue.step();
+        return queue.database.connection.lastChange();
       };
-      return this.#call(args, work, (change, callback) => callback?.call(Object.assign(this, change), null));
+      return queue.call(args, work, (change, callback) => callback?.call(Object.assign(this, change), null));
     }
 
-    /** @param rows filled in place, so that the caller keeps the rows that were read before an error */
-    #readInto(rows: object[]): object[] {
-      this.#reset();
-      rows.length = 0;
-      for (let row; (row = this.#step());) rows.push(row);
-      return rows;
-    }
-
-    all(...args: unknown[]): this {
-      return this.#call(
-        args,
-        () => this.#readInto([]),
-        (rows, callback) => callback?.call(this, null, rows),
-      );
+    all(...args: unknown[]): object {
+      const work = (): object[] => this.#queue.readInto([]);
+      return this.#queue.call(args, work, (rows, callback) => callback?.call(this, null, rows));
     }
 
     each(...args: unknown[]): this {
@@ -442,25 +443,25 @@ function statementClass() {
       const [parameters, callback] = parametersOf(args);
       const rows: object[] = [];
       const work = (): void => {
-        this.#database.connection.bind(this.#handle, parameters);
-        this.#readInto(rows);
+        this.#queue.bind(parameters);
+        this.#queue.readInto(rows);
       };
-      const done = (failure: SqliteFailure | undefined): void => {
+      const done: Done = (failure) => {
         for (const row of rows) callback?.call(this, null, row);
         if (failure !== undefined) fail(this, failure, callback);
         completed?.call(this, null, callback === undefined ? 0 : rows.length);
       };
-      this.#add(() => this.#begin(work, done), callback);
+      this.#queue.add(() => this.#queue.begin(work, done), callback);
       return this;
     }
 
     finalize(...args: unknown[]): object {
       const callback = callbackAt(args, 0);
-      this.#add(() => {
-        this.#finalize();
+      this.#queue.add(() => {
+        this.#queue.finalize();
         callback?.call(this);
       }, callback);
-      return this.#database.owner;
+      return this.#queue.database.owner;
     }
   };
 }
@@ -475,8 +476,7 @@ export function createSqlite3(instance: ProgramInstance, file: string, exports: 
         "it hides SQLite's functions; run npm rebuild sqlite3 --build-from-source",
       ),
     );
-  const Connection = classes.get(file) ?? connectionClassOf(native, file);
-  classes.set(file, Connection);
+  const Connection = memoized(classes, file, () => connectionClassOf(native, file));
   const gate = createSqliteGate(instance, Connection, (path) => [path]);
   const open = (...args: [string, number]) =>
     gate("Database", () => new Connection(...args), args) as Connection;

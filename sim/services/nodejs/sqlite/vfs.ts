@@ -4,6 +4,7 @@
  */
 import type crypto from "node:crypto";
 import { dirname, resolve } from "node:path/posix";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { activeWiretap } from "../net/wiretap.ts";
 import { fsOf, type ProgramInstance, rootOf } from "../program-instance.ts";
 import { createAtomics } from "../workers/atomics.ts";
@@ -86,27 +87,15 @@ const ON_MACHINE: Operations<ProgramInstance> = {
     void (instance.builtIn("crypto") as typeof crypto).randomFillSync(bytes),
 };
 
-export interface Vfs {
-  /** @param id the id of an open file, or 0 for an operation that needs no open file and runs on the machine of `caller` */
-  perform(
-    caller: ProgramInstance | null,
-    name: string,
-    id: number,
-    a: number,
-    b: number,
-    bytes: Buffer,
-  ): number | Buffer;
-  /** Releases the locks of a process or thread that has ended. */
-  release(instance: ProgramInstance): void;
-}
-
-export function createVfs(): Vfs {
-  const files = new Map<number, OpenFile>();
+export class Vfs {
+  private readonly files = new Map<number, OpenFile>();
   /** The locks on each file, keyed by the machine's top-level program and then by inode. */
-  const holders = new WeakMap<ProgramInstance, Record<number, Set<FileLocks>>>();
-  let count = 0;
+  private readonly locks = new WeakMap<ProgramInstance, Record<number, Set<FileLocks>>>();
+  /** The databases whose open transaction has already written to the database file or its journal. */
+  private readonly written = new WeakSet<OpenFile>();
+  private lastId = 0;
 
-  function open(instance: ProgramInstance, path: string, flags: number): number {
+  private open(instance: ProgramInstance, path: string, flags: number): number {
     const { openSync, fstatSync, unlinkSync } = fsOf(instance);
     const has = (flag: number): boolean => (flags & flag) !== 0;
     const { O_RDWR, O_CREAT, O_EXCL } = fsConstants;
@@ -116,49 +105,53 @@ export function createVfs(): Vfs {
       (has(OPEN.exclusive) ? O_EXCL : 0);
     const fd = openSync(path, mode, 0o644);
     if (has(OPEN.deleteOnClose)) unlinkSync(path);
-    const ofMachine = holders.get(rootOf(instance)) ?? {};
-    holders.set(rootOf(instance), ofMachine);
+    const ofMachine = memoized(this.locks, rootOf(instance), () => ({}));
     const locks = new FileLocks((ofMachine[fstatSync(fd).ino] ??= new Set()));
     const unsyncedFolder = has(OPEN.create) && has(OPEN.journals) ? dirname(path) : null;
-    files.set(++count, { instance, path, fd, locks, unsyncedFolder });
-    return count;
+    this.files.set(++this.lastId, { instance, path, fd, locks, unsyncedFolder });
+    return this.lastId;
   }
 
-  /** The databases whose open transaction has already written to the database file or its journal. */
-  const written = new WeakSet<OpenFile>();
-
   /** Lets the fault search inject a failure at a SQLite transaction's first write. Returns true if the write must fail. */
-  function failsInTrial(file: OpenFile, name: string): boolean {
-    if (!file.locks.isWriter) written.delete(file);
+  private isFaultInjected(file: OpenFile, name: string): boolean {
+    if (!file.locks.isWriter) this.written.delete(file);
     const writes = activeWiretap()?.writes;
     if (name !== "write" || !writes) return false;
     const { instance } = file;
-    const database = [...files.values()].find(
+    const database = [...this.files.values()].find(
       (each) => each.instance === instance && each.locks.isWriter && file.path.startsWith(each.path),
     );
-    if (database === undefined || written.has(database)) return false;
-    written.add(database);
+    if (database === undefined || this.written.has(database)) return false;
+    this.written.add(database);
     return writes(instance, { verb: "transaction", paths: [database.path] }) || instance.isOver;
   }
 
-  return {
-    perform(caller, name, id, a, b, bytes) {
-      const file = files.get(id);
-      const instance = id === 0 ? caller : file?.instance;
-      if (name === "close") files.delete(id);
-      // The connections of a crashed program are closed to free their memory. That must not roll back or checkpoint anything.
-      if (instance?.isOver !== false) return IOERR;
-      try {
-        if (name === "open") return open(instance, pathIn(bytes) || "/tmp/sqlite-temporary", a);
-        if (file !== undefined && failsInTrial(file, name)) return FULL;
-        return (file ? ON_FILE[name]?.(file, a, b, bytes) : ON_MACHINE[name]?.(instance, a, b, bytes)) ?? 0;
-      } catch (error) {
-        if (name === "open") return CANTOPEN;
-        return (error as NodeJS.ErrnoException).code === "ENOSPC" ? FULL : IOERR;
-      }
-    },
-    release(instance) {
-      for (const file of files.values()) if (file.instance === instance) file.locks.release();
-    },
-  };
+  /** @param id the id of an open file, or 0 for an operation that needs no open file and runs on the machine of `caller` */
+  perform(
+    caller: ProgramInstance | null,
+    name: string,
+    id: number,
+    a: number,
+    b: number,
+    bytes: Buffer,
+  ): number | Buffer {
+    const file = this.files.get(id);
+    const instance = id === 0 ? caller : file?.instance;
+    if (name === "close") this.files.delete(id);
+    // The connections of a crashed program are closed to free their memory. That must not roll back or checkpoint anything.
+    if (instance?.isOver !== false) return IOERR;
+    try {
+      if (name === "open") return this.open(instance, pathIn(bytes) || "/tmp/sqlite-temporary", a);
+      if (file !== undefined && this.isFaultInjected(file, name)) return FULL;
+      return (file ? ON_FILE[name]?.(file, a, b, bytes) : ON_MACHINE[name]?.(instance, a, b, bytes)) ?? 0;
+    } catch (error) {
+      if (name === "open") return CANTOPEN;
+      return (error as NodeJS.ErrnoException).code === "ENOSPC" ? FULL : IOERR;
+    }
+  }
+
+  /** Releases the locks of a process or thread that has ended. */
+  release(instance: ProgramInstance): void {
+    for (const file of this.files.values()) if (file.instance === instance) file.locks.release();
+  }
 }

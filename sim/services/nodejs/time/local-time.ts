@@ -3,10 +3,10 @@
  * `Date.prototype`, so the replaced methods look up the running program.
  */
 import { runningInstance } from "../program-instance.ts";
-import type { Replacement } from "../replacement.ts";
+import { type Replacement, replaceProperty } from "../replacement.ts";
 import { replaceMethod } from "../replacement.ts";
 import { describeZone, momentOf, offsetMs, zoneOf } from "./zone.ts";
-import { withLocale } from "../host/locale.ts";
+import { replaceArguments, withLocale } from "../host/locale.ts";
 
 type Method = (this: Date, ...args: never[]) => unknown;
 
@@ -48,7 +48,7 @@ const setters = PARTS.filter((part) => part !== "Day").map((part) =>
   }),
 );
 
-const isNone = (date: Date): boolean => Number.isNaN(date.getTime());
+const isInvalid = (date: Date): boolean => Number.isNaN(date.getTime());
 /** Formats the day as `toString` does, such as `Thu Jan 01 1970`. */
 function dayOf(shown: Date): string {
   const [, weekday, day, month, year] = /^(\w+), (\d+) (\w+) (\S+)/.exec(shown.toUTCString()) ?? [];
@@ -68,11 +68,11 @@ function withZone(args: readonly unknown[]): unknown[] {
 
 const texts = [
   replaceLocal("toString", (shown, zone, date) =>
-    isNone(date) ? "Invalid Date" : `${dayOf(shown)} ${timeOf(shown, zone, date)}`,
+    isInvalid(date) ? "Invalid Date" : `${dayOf(shown)} ${timeOf(shown, zone, date)}`,
   ),
-  replaceLocal("toDateString", (shown) => (isNone(shown) ? "Invalid Date" : dayOf(shown))),
+  replaceLocal("toDateString", (shown) => (isInvalid(shown) ? "Invalid Date" : dayOf(shown))),
   replaceLocal("toTimeString", (shown, zone, date) =>
-    isNone(date) ? "Invalid Date" : timeOf(shown, zone, date),
+    isInvalid(date) ? "Invalid Date" : timeOf(shown, zone, date),
   ),
   replaceLocal("getTimezoneOffset", (shown, _zone, date) =>
     Math.trunc((date.getTime() - shown.getTime()) / 60_000),
@@ -83,18 +83,9 @@ const texts = [
     return date.setFullYear(year >= 0 && year <= 99 ? 1900 + year : year);
   }),
   ...["toLocaleString", "toLocaleDateString", "toLocaleTimeString"].map((name) =>
-    replaceMethod(Date.prototype, name, (original: Method): Method => {
-      return function toLocale(...args) {
-        return Reflect.apply(original, this, withZone(args) as never[]);
-      };
-    }),
+    replaceArguments(Date.prototype, name, withZone),
   ),
-  replaceMethod(Intl, "DateTimeFormat", (original: (...args: never[]) => unknown) => {
-    return new Proxy(original, {
-      apply: (target, self, args) => Reflect.apply(target, self, withZone(args)) as unknown,
-      construct: (target, args, newTarget) => Reflect.construct(target, withZone(args), newTarget) as object,
-    });
-  }),
+  replaceArguments(Intl, "DateTimeFormat", withZone),
 ];
 
 type Format = (date?: Date | number) => unknown;
@@ -105,25 +96,26 @@ const dateOf = (date?: Date | number): Date | number | undefined =>
 
 const formats = Intl.DateTimeFormat.prototype;
 const formatOf = Object.getOwnPropertyDescriptor(formats, "format") as Required<PropertyDescriptor>;
-const presents: readonly Replacement[] = [
+const currentTimeDefaults: readonly Replacement[] = [
   replaceMethod(formats, "formatToParts", (original: Format): Format => {
     return function formatToParts(this: Intl.DateTimeFormat, date) {
       return Reflect.apply(original, this, [dateOf(date)]);
     };
   }),
-  {
-    install() {
-      const get = function get(this: Intl.DateTimeFormat): Format {
-        const format = Reflect.apply(formatOf.get, this, []) as Format;
-        return (date) => format(dateOf(date));
-      };
-      Object.defineProperty(formats, "format", { ...formatOf, get });
+  replaceProperty(formats, "format", {
+    get(this: Intl.DateTimeFormat): Format {
+      const format = Reflect.apply(formatOf.get, this, []) as Format;
+      return (date) => format(dateOf(date));
     },
-    remove: () => void Object.defineProperty(formats, "format", formatOf),
-  },
+  }),
 ];
 
-export const localTimeReplacements: readonly Replacement[] = [...getters, ...setters, ...texts, ...presents];
+export const localTimeReplacements: readonly Replacement[] = [
+  ...getters,
+  ...setters,
+  ...texts,
+  ...currentTimeDefaults,
+];
 
 const ISO_WITHOUT_ZONE = /^[+-]?\d{4,6}-\d\d-\d\dT\d\d:\d\d(?::\d\d(?:\.\d+)?)?$/;
 const ISO_DAY = /^[+-]?\d{4,6}(?:-\d\d){0,2}$/;

@@ -58,8 +58,8 @@ export function createPerformanceObserver(
       };
       const isOwn = (each: string): boolean => OWN_TYPES.has(each);
       if (Array.isArray(entryTypes)) {
-        const heard = entryTypes.filter(isOwn);
-        if (heard.length > 0) super.observe({ ...options, entryTypes: heard });
+        const ownTypes = entryTypes.filter(isOwn);
+        if (ownTypes.length > 0) super.observe({ ...options, entryTypes: ownTypes });
       } else if (type === undefined || isOwn(type)) super.observe(options);
       if (buffered !== true || type === undefined || !isOwn(type)) return;
       this.earlier = [...this.earlier, ...performance.getEntriesByType(type as "mark")];

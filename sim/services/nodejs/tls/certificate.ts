@@ -1,6 +1,7 @@
 /** Creates X.509 certificates (RFC 5280), which Node can only parse. */
 import { createHash, createPublicKey, type KeyObject, X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
+import { der } from "../random/der.ts";
 import { type Draw, signOnCurve } from "../random/curves.ts";
 
 export interface Signer {
@@ -21,24 +22,6 @@ export interface CertificateOptions {
   readonly draw: Draw;
 }
 
-const TAG = {
-  boolean: 0x01,
-  integer: 0x02,
-  bits: 0x03,
-  bytes: 0x04,
-  oid: 0x06,
-  text: 0x0c,
-  time: 0x17,
-  generalizedTime: 0x18,
-  sequence: 0x30,
-  set: 0x31,
-  keyIdentifier: 0x80,
-  dnsName: 0x82,
-  ipAddress: 0x87,
-  version: 0xa0,
-  extensions: 0xa3,
-} as const;
-
 /** DER-encoded object identifiers, in hex. */
 const OID = {
   commonName: "550403",
@@ -51,36 +34,28 @@ const OID = {
 } as const;
 
 const VERSION_3 = 2;
-const TRUE = value("boolean", Buffer.of(0xff));
+const TRUE = der("boolean", Buffer.of(0xff));
 /** Key usage bit strings. The first byte is the number of unused bits. */
 const MAY_SIGN_DATA = Buffer.of(7, 0x80);
 const MAY_SIGN_CERTIFICATES = Buffer.of(2, 0x04);
 
-function value(tag: keyof typeof TAG, ...parts: readonly Buffer[]): Buffer {
-  const content = Buffer.concat(parts);
-  const { length } = content;
-  const size =
-    length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length & 0xff];
-  return Buffer.concat([Buffer.of(TAG[tag], ...size), content]);
-}
-
-const oid = (name: keyof typeof OID): Buffer => value("oid", Buffer.from(OID[name], "hex"));
+const oid = (name: keyof typeof OID): Buffer => der("oid", Buffer.from(OID[name], "hex"));
 
 const nameOf = ({ name }: Signer): Buffer =>
-  value("sequence", value("set", value("sequence", oid("commonName"), value("text", Buffer.from(name)))));
+  der("sequence", der("set", der("sequence", oid("commonName"), der("text", Buffer.from(name)))));
 
 /** Encodes a time like `260101000000Z`, with a four-digit year from 2050 on. */
 function timeOf(date: Date): Buffer {
   const text = Buffer.from(date.toISOString().replaceAll(/[-:T]|\.\d+/g, ""));
-  return date.getUTCFullYear() < 2050 ? value("time", text.subarray(2)) : value("generalizedTime", text);
+  return date.getUTCFullYear() < 2050 ? der("time", text.subarray(2)) : der("generalizedTime", text);
 }
 
 const extension = (name: keyof typeof OID, content: Buffer): Buffer =>
-  value("sequence", oid(name), value("bytes", content));
+  der("sequence", oid(name), der("bytes", content));
 
 /** Encodes a critical extension, which a verifier must understand or else reject the certificate. */
 const critical = (name: keyof typeof OID, content: Buffer): Buffer =>
-  value("sequence", oid(name), TRUE, value("bytes", content));
+  der("sequence", oid(name), TRUE, der("bytes", content));
 
 const publicPart = ({ key }: Signer): Buffer => createPublicKey(key).export({ type: "spki", format: "der" });
 
@@ -106,42 +81,42 @@ function bytesOf(address: string): Buffer {
 function purposeOf(hosts: readonly string[] | undefined): readonly Buffer[] {
   if (hosts === undefined) {
     return [
-      critical("basicConstraints", value("sequence", TRUE)),
-      critical("keyUsage", value("bits", MAY_SIGN_CERTIFICATES)),
+      critical("basicConstraints", der("sequence", TRUE)),
+      critical("keyUsage", der("bits", MAY_SIGN_CERTIFICATES)),
     ];
   }
   const names = hosts.map((host) =>
-    isIP(host) ? value("ipAddress", bytesOf(host)) : value("dnsName", Buffer.from(host)),
+    isIP(host) ? der("ipAddress", bytesOf(host)) : der("dnsName", Buffer.from(host)),
   );
   return [
-    critical("keyUsage", value("bits", MAY_SIGN_DATA)),
-    extension("subjectAltName", value("sequence", ...names)),
+    critical("keyUsage", der("bits", MAY_SIGN_DATA)),
+    extension("subjectAltName", der("sequence", ...names)),
   ];
 }
 
 export function createCertificate(options: CertificateOptions): X509Certificate {
   const { subject, issuer, hosts, validFrom, validTo, draw } = options;
-  const algorithm = value("sequence", oid("ecdsaWithSha256"));
+  const algorithm = der("sequence", oid("ecdsaWithSha256"));
   // Fix the top two bits of the serial number, so that it is positive and has no leading zero byte.
   const serial = Buffer.from(identifierOf(subject));
   serial[0] = ((serial[0] as number) & 0x3f) | 0x40;
   const extensions = [
     ...purposeOf(hosts),
-    extension("subjectKeyIdentifier", value("bytes", identifierOf(subject))),
-    extension("authorityKeyIdentifier", value("sequence", value("keyIdentifier", identifierOf(issuer)))),
+    extension("subjectKeyIdentifier", der("bytes", identifierOf(subject))),
+    extension("authorityKeyIdentifier", der("sequence", der("keyIdentifier", identifierOf(issuer)))),
   ];
-  const content = value(
+  const content = der(
     "sequence",
-    value("version", value("integer", Buffer.of(VERSION_3))),
-    value("integer", serial),
+    der("version", der("integer", Buffer.of(VERSION_3))),
+    der("integer", serial),
     algorithm,
     nameOf(issuer),
-    value("sequence", timeOf(validFrom), timeOf(validTo)),
+    der("sequence", timeOf(validFrom), timeOf(validTo)),
     nameOf(subject),
     publicPart(subject),
-    value("extensions", value("sequence", ...extensions)),
+    der("extensions", der("sequence", ...extensions)),
   );
   const digest = createHash("sha256").update(content).digest();
   const signature = signOnCurve(draw, issuer.key, digest, "der") as Buffer;
-  return new X509Certificate(value("sequence", content, algorithm, value("bits", Buffer.of(0), signature)));
+  return new X509Certificate(der("sequence", content, algorithm, der("bits", Buffer.of(0), signature)));
 }

@@ -7,7 +7,8 @@
  */
 import { createHash, type X509Certificate } from "node:crypto";
 import { rootCertificates } from "node:tls";
-import { createCurveKey, curveOf, type Draw } from "../random/curves.ts";
+import { createPrivateKey } from "../random/keys.ts";
+import type { Draw } from "../random/curves.ts";
 import { createCertificate, type Signer } from "./certificate.ts";
 
 /** A TLS server's private key and certificate chain, in PEM format. */
@@ -26,9 +27,7 @@ const drawFrom =
     createHash("shake256", { outputLength: size }).update(name).digest();
 
 function signerOf(name: string): Signer {
-  const curve = curveOf("P-256");
-  if (curve === undefined) throw new Error("the curve P-256 is missing");
-  return { name, key: createCurveKey(drawFrom(`key of ${name}`), curve) };
+  return { name, key: createPrivateKey(drawFrom(`key of ${name}`), "ec", { namedCurve: "P-256" }) };
 }
 
 function issue(subject: Signer, issuer: Signer, hosts?: readonly string[]): X509Certificate {

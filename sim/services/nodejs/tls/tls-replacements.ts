@@ -11,10 +11,6 @@ import { type SecureContext, type Trust, trustOf } from "./trust.ts";
 /** The approximate size of a handshake message, including its certificates. */
 const HANDSHAKE_BYTES = 1000;
 
-interface Written {
-  readonly bytesWritten: number;
-}
-
 interface TlsHandle extends StreamHandle {
   readonly bytesRead: number;
   readonly bytesWritten: number;
@@ -102,7 +98,7 @@ export const tlsReplacements: readonly Replacement[] = [
  * Returns a function that gives a reproducible size for each write during and just after the handshake, and null later. The real
  * sizes vary between runs, because signatures and session tickets vary in length.
  */
-function createMeter(socket: TLSSocket, handle: Written): () => number | null {
+function createMeter(socket: TLSSocket, handle: TlsHandle): () => number | null {
   let isOver = false;
   let countedBytes = 0;
   return () => {

@@ -3,7 +3,7 @@
  * synchronously, and the callback runs in the next event loop turn.
  */
 import { compressionHandles } from "../internals.ts";
-import { nextTurn, runningInstance } from "../program-instance.ts";
+import { holdUntilNextTurn, runningInstance } from "../program-instance.ts";
 import { type Replacement, replaceMethod } from "../replacement.ts";
 
 interface Handle {
@@ -29,11 +29,7 @@ export const compressionReplacements: readonly Replacement[] = compressionHandle
       const callback = callbacks.get(this);
       if (instance === null || callback === undefined) return Reflect.apply(original, this, args);
       this.writeSync(...args);
-      instance.hold(1, "Zlib");
-      nextTurn(instance, () => {
-        instance.hold(-1, "Zlib");
-        callback.call(this);
-      });
+      holdUntilNextTurn(instance, "Zlib", () => callback.call(this));
       return undefined;
     };
   }),

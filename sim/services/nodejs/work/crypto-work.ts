@@ -40,11 +40,8 @@ export function inTurns(
       try {
         const result = work(...begin);
         const isPair = typeof result === "object" && result !== null && "publicKey" in result;
-        const { publicKey, privateKey } = (isPair ? result : {}) as {
-          publicKey?: unknown;
-          privateKey?: unknown;
-        };
-        finish = isPair ? () => callback(null, publicKey, privateKey) : () => callback(null, result);
+        const results = isPair ? [result.publicKey, Reflect.get(result, "privateKey")] : [result];
+        finish = () => callback(null, ...results);
       } catch (error) {
         // Node throws argument errors synchronously, even from the callback form.
         if (error instanceof TypeError || error instanceof RangeError) throw error;

@@ -1,5 +1,6 @@
 /** Starts a worker thread or cluster worker as another program instance on the same machine. It never outlives its parent. */
 import { Readable } from "node:stream";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Ending } from "../process/ending.ts";
 import { type ChildOptions, nextTurn, type ProgramInstance, rootOf } from "../program-instance.ts";
 import { UnsimulatedError } from "../unsimulated-error.ts";
@@ -23,14 +24,11 @@ function release(child: Started): void {
 const children = new WeakMap<ProgramInstance, Set<Started>>();
 
 function childrenOf(parent: ProgramInstance): Set<Started> {
-  const all = children.get(parent) ?? new Set();
-  if (!children.has(parent)) {
-    children.set(parent, all);
-    parent.atEnd(() => {
-      for (const child of all) release(child);
-    });
-  }
-  return all;
+  return memoized(children, parent, () => {
+    const all = new Set<Started>();
+    parent.atEnd(() => all.forEach(release));
+    return all;
+  });
 }
 
 const crashCounts = new WeakMap<ProgramInstance, number>();

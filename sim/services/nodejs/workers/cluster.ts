@@ -58,7 +58,7 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
 
   function fork(env?: object): ClusterWorker {
     setupPrimary();
-    const { child, handle } = spawn(primary, cluster.settings, env);
+    const { child, handle, kill } = spawn(primary, cluster.settings, env);
     const { instance } = child;
     const worker = new ClusterWorker(++lastId, handle, {
       disconnect() {
@@ -79,10 +79,7 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
       cluster.emit(event, worker, ...details);
     };
     workers[worker.id] = worker;
-    kills.set(
-      child.process.pid,
-      createKill(child.process.pid, (signal) => child.signal(signal)),
-    );
+    kills.set(child.process.pid, kill);
     insides.set(instance, inside);
     clusterWorkers.set(instance, {
       listen: sharePorts(),
@@ -130,12 +127,12 @@ function asPrimary(primary: ProgramInstance, emitter: EventEmitter): object {
   return cluster;
 }
 
-/** @returns the new process, and its `ChildProcess` in the primary */
+/** @returns the new process, its `ChildProcess` in the primary, and a `process.kill` that reaches it */
 function spawn(
   primary: ProgramInstance,
   settings: ClusterSettings,
   env?: object,
-): { child: Child; handle: EventEmitter } {
+): { child: Child; handle: EventEmitter; kill: ReturnType<typeof createKill> } {
   const { exec = "", args = [], cwd = ".", silent = false, execArgv, serialization } = settings;
   const { divert, stdout, stderr } = createOutputPipes(primary, { stdout: silent, stderr: silent });
   const hold = new Hold(primary, "ProcessWrap");
@@ -170,7 +167,7 @@ function spawn(
     unref: () => void (hold.hasRef = false),
   });
   connectProcesses([primary, handle], [child.instance, child.process], serialization === "advanced");
-  return { child, handle };
+  return { child, handle, kill };
 }
 
 /** Returns the server's address in the format of the cluster's `listening` event. */

@@ -5,6 +5,7 @@
  * lists. But no message passes through the real ports: their methods are replaced with ones that use an `Endpoint`.
  */
 import { MessageChannel, MessagePort, type Transferable } from "node:worker_threads";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import { Hold } from "../../../engine/nodejs/hold.ts";
 import { symbolOf } from "../internals.ts";
 import { nextTurn, type ProgramInstance } from "../program-instance.ts";
@@ -24,14 +25,11 @@ const endpoints = new WeakMap<object, Endpoint>();
 const owned = new WeakMap<ProgramInstance, Set<Endpoint>>();
 
 function ownedBy(instance: ProgramInstance): Set<Endpoint> {
-  const all = owned.get(instance) ?? new Set();
-  if (!owned.has(instance)) {
-    owned.set(instance, all);
-    instance.atEnd(() => {
-      for (const endpoint of all) endpoint.discard();
-    });
-  }
-  return all;
+  return memoized(owned, instance, () => {
+    const all = new Set<Endpoint>();
+    instance.atEnd(() => all.forEach((endpoint) => endpoint.discard()));
+    return all;
+  });
 }
 
 /** One end of a message channel. It keeps its identity when its port is transferred to another thread. */

@@ -1,4 +1,5 @@
 /** Tracks the timers of worker threads, so that a thread blocked in `Atomics.wait` can run them itself, ahead of the simulator. */
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { MachineTimers } from "../../../engine/world/clocks/machine-clock.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";
 import type { ProgramInstance } from "../program-instance.ts";
@@ -15,8 +16,7 @@ const pending = new WeakMap<ProgramInstance, Map<object, ThreadTimer>>();
 
 export function createThreadMachine(mainThread: ProgramInstance): MachineEnv {
   const { timers } = mainThread.machine;
-  const all = pending.get(mainThread) ?? new Map<object, ThreadTimer>();
-  pending.set(mainThread, all);
+  const all = memoized(pending, mainThread, () => new Map());
   const own: MachineTimers = {
     ...timers,
     start(track, dueMs, fire) {

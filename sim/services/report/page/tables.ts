@@ -4,7 +4,7 @@ import type { FaultCount, RaceCount, TrialFault } from "../../../campaign/trials
 import { type HtmlCell, htmlTable, textHtml } from "../../../campaign/report/html/table.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import type { CodeSummary } from "../../../campaign/report/campaign/code-coverage.ts";
-import { faultCellText } from "../fault-table.ts";
+import { faultCellText, severityOf } from "../fault-table.ts";
 import type { Property } from "../properties.ts";
 import type { RouteTable } from "../route-table.ts";
 import { SEVERITIES } from "../../../campaign/search/severity.ts";
@@ -111,10 +111,7 @@ function remarkOf(
 
 function countCell(count: FaultCount | RaceCount | undefined): HtmlCell {
   if (count === undefined || count.held + count.warned + count.failed === 0) return { html: "" };
-  return {
-    html: faultCellText(count),
-    means: count.failed > 0 ? "bad" : count.warned > 0 ? "notable" : "ok",
-  };
+  return { html: faultCellText(count), means: (["ok", "notable", "bad"] as const)[severityOf([count])] };
 }
 
 export function catchBlocks(summary: CodeSummary | null): string {

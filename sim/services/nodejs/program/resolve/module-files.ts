@@ -17,7 +17,8 @@ export const projectFiles: ModuleFiles = {
   kindOf(path) {
     try {
       const found = statInput(path);
-      return found === undefined ? null : found.isDirectory() ? "folder" : "file";
+      if (found === undefined) return null;
+      return found.isDirectory() ? "folder" : "file";
     } catch {
       return null;
     }

@@ -11,16 +11,6 @@ export interface Substitutes {
   readonly packages: Readonly<Record<string, string>>;
 }
 
-export interface Resolver {
-  readonly files: ModuleFiles;
-  conditions: readonly string[];
-  substitutes: Substitutes | undefined;
-  /** Returns the aliases to try for a specifier, as configured for a test runner. */
-  aliasesOf?: ((specifier: string, from: string) => readonly string[]) | undefined;
-  /** @param changes overrides for the default search settings */
-  find(specifier: string, from: string, way: Way, changes?: Partial<Search>): string | null;
-}
-
 /** Memoized resolutions, keyed by importing file and then by specifier. */
 const known: Readonly<Record<Way, Map<string, Map<string, string>>>> = {
   require: new Map(),
@@ -36,44 +26,50 @@ function findInProject(specifier: string, from: string, way: Way): string | null
   return found;
 }
 
-export function createResolver(files: ModuleFiles): Resolver {
-  function find(asked: string, asker: string, way: Way, changes?: Partial<Search>): string | null {
+export class Resolver {
+  readonly files: ModuleFiles;
+  conditions: readonly string[] = [];
+  substitutes: Substitutes | undefined;
+  /** Returns the aliases to try for a specifier, as configured for a test runner. */
+  aliasesOf: ((specifier: string, from: string) => readonly string[]) | undefined;
+
+  constructor(files: ModuleFiles) {
+    this.files = files;
+  }
+
+  /** @param changes overrides for the default search settings */
+  find(specifier: string, from: string, way: Way, changes?: Partial<Search>): string | null {
+    const { substitutes, aliasesOf } = this;
+    const other =
+      (substitutes && this.findSubstitute(substitutes, specifier, way)) ??
+      firstOf(aliasesOf?.(specifier, from) ?? [], (alias) => this.findOriginal(alias, from, way));
+    // A replacement module that imports the name it replaces gets the original, so that it can wrap it.
+    return other === null || other === from ? this.findOriginal(specifier, from, way, changes) : other;
+  }
+
+  private findOriginal(given: string, importer: string, way: Way, changes?: Partial<Search>): string | null {
+    const { files } = this;
     // Either path may have been taken from a stack trace, which shows paths in a host-independent form.
-    const [specifier, from] = [fromPortable(asked), fromPortable(asker)];
-    if (changes === undefined && own.conditions.length === 0) {
+    const [specifier, from] = [fromPortable(given), fromPortable(importer)];
+    if (changes === undefined && this.conditions.length === 0) {
       const found = findInProject(specifier, from, way);
       if (found !== null && (isBuiltin(found) || !files.isChanged(found))) return found;
     }
-    const conditions = [...CONDITIONS[way], ...own.conditions];
+    const conditions = [...CONDITIONS[way], ...this.conditions];
     return findModule(specifier, { ...usualSearch(from, way), files, conditions, ...changes });
   }
 
-  function findSubstitute({ from, packages }: Substitutes, specifier: string, way: Way): string | null {
+  private findSubstitute({ from, packages }: Substitutes, specifier: string, way: Way): string | null {
     const name = Object.hasOwn(packages, specifier)
       ? specifier
       : Object.keys(packages).find((each) => specifier.startsWith(`${each}/`));
     if (name === undefined) return null;
     const other = `${packages[name]}${specifier.slice(name.length)}`;
-    const found = find(other, from, way);
+    const found = this.findOriginal(other, from, way);
     if (found !== null) return found;
     throw codedError(
       "MODULE_NOT_FOUND",
       `Cannot find module '${other}', which replaces '${specifier}' in ${from}`,
     );
   }
-
-  const own: Resolver = {
-    files,
-    conditions: [],
-    substitutes: undefined,
-    find(specifier, from, way, changes) {
-      const { substitutes, aliasesOf } = own;
-      const other =
-        (substitutes && findSubstitute(substitutes, specifier, way)) ??
-        (aliasesOf ? firstOf(aliasesOf(specifier, from), (alias) => find(alias, from, way)) : null);
-      // A replacement module that imports the name it replaces gets the original, so that it can wrap it.
-      return other === null || other === from ? find(specifier, from, way, changes) : other;
-    },
-  };
-  return own;
 }
