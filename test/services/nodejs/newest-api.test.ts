@@ -34,7 +34,9 @@ const PASSED_THROUGH: Readonly<Record<string, string>> = {
     "createServer get(Default|Packed|Unpacked)Settings performServerHandshake Http2Server(Request|Response)",
   https: "Agent Server createServer get request",
   module: "isBuiltin findPackageJSON stripTypeScriptTypes findSourceMap SourceMap getSourceMapsSupport",
-  net: "BlockList SocketAddress connect createConnection createServer isIP(v4|v6)? Server Socket Stream",
+  // The `autoSelectFamily` defaults are saved and restored for each program, which isolation.test.ts checks.
+  net: `BlockList SocketAddress connect createConnection createServer isIP(v4|v6)? Server Socket Stream
+    [gs]etDefaultAutoSelectFamily(AttemptTimeout)?`,
   os: "endianness",
   perf_hooks: "Performance(Entry|Mark|Measure|ObserverEntryList|ResourceTiming)? (create|import)Histogram",
   tls: `get(Ciphers|CertificateCompressionAlgorithms|CACertificates) convertALPNProtocols checkServerIdentity SecureContext TLSSocket Server
