@@ -386,7 +386,7 @@ function mergeSame<Example>(a: ProblemKind<Example>, b: ProblemKind<Example>): P
   return { ...lowest, seedCount: a.seedCount + b.seedCount, ...mergeExtents(a, b) };
 }
 
-function identityOf({ name, shape }: ProblemKind<unknown>): string {
+export function identityOf({ name, shape }: ProblemKind<unknown>): string {
   return JSON.stringify([name, ...(shape ?? [])]);
 }
 

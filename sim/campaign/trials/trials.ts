@@ -16,6 +16,9 @@ export const NO_DUPLICATE_EFFECTS = "no-duplicate-effects";
 export const SCALE_OUT = "scale-out";
 export const SCALES_OUT = "scales-out";
 
+/** Why a request was skipped, if the survey did not reach it. */
+export const UNSURVEYED = "left out to stay within --time-budget";
+
 /**
  * The trial scenarios, which have no scenario file. Each names its findings:
  *

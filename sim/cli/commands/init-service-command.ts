@@ -22,6 +22,7 @@ import { type Answers, BlockedError, type Question } from "../../services/init/q
 import type { InitResult } from "../../services/init/result.ts";
 import { verdictOf } from "../../services/init/verdict.ts";
 import { triedWritesOf, writesOf } from "../../services/machine-file/tested/writes.ts";
+import { keepResultsAcross } from "../../services/nodejs/files/cached-result.ts";
 import { ProgramError } from "../../services/nodejs/program/program-error.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
@@ -284,7 +285,8 @@ async function noteGuards(
   if (readUserText(path, file) !== text) return [];
   const noted = withGuards(file, text, { workingWrites, searchedWrites });
   try {
-    if (noted.text !== text) rewrite(path, noted.text);
+    // The counts affect no run, so the first search need not repeat the runs without faults.
+    if (noted.text !== text) keepResultsAcross(path, () => rewrite(path, noted.text));
   } catch (error) {
     throw new UsageError(writeProblem(file, error));
   }

@@ -53,7 +53,7 @@ export async function prepare(task: PrepareTask, registry: Registry): Promise<Pr
     throw error;
   });
   return {
-    entries: [...usedEntries],
+    entries: [...usedEntries.keys()],
     ...(hasUnknownInput(inputsSoFar()) && { isTemporary: true }),
     ...found,
   };

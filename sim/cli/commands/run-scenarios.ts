@@ -79,6 +79,7 @@ export async function runScenarios(
     });
   });
 
+  prepared = { ...prepared, jobs: ran.jobs ?? prepared.jobs };
   const outOfTime = isOutOfTime(ran.report) ? budget.usedUpLines() : null;
   await checkpoints.end();
   const searched = campaignDocument(ran, prepared, flags, regressions.length);

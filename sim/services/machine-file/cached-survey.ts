@@ -29,15 +29,14 @@ export async function surveyed(
     const surveyor =
       leftMs === undefined
         ? findPairs
-        : (await import("./cut-survey.ts")).cutShort(findPairs, [key, systemKeys], leftMs);
+        : (await import("./cut-survey.ts")).cutShort(findPairs, [key, systemKeys, onlyFirstPairs], leftMs);
     if (!tracksCode)
       return { found: await run((site, given) => surveyor(site, { ...given, onlyFirstPairs })) };
     return (await import("./changes/tracked-survey.ts")).trackSurvey(run, surveyor, await codeOfFirstStart());
   }
 
   const { found, tracked } = await cachedRuns<TrackedSurvey>(deployment, key, survey, {
-    // Reuse a partial pair list only without a time budget. With one, a new run must decide if there is time for the rest.
-    accepts: (kept) => !isFirstStage(kept.found) || (onlyFirstPairs && leftMs === undefined),
+    accepts: (kept) => onlyFirstPairs || !isFirstStage(kept.found),
     isTemporary: (result) => hasCatalogs(result.found) && result.found.some(({ isCut }) => isCut),
     renew: tracksCode
       ? async (earlier, paths) =>

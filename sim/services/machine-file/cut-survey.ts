@@ -1,5 +1,7 @@
 /** Fits the survey (which lists request pairs) into a time budget by skipping operations. The next budgeted run picks those up. */
+import { UNSURVEYED } from "../../campaign/trials/trials.ts";
 import { type EntryKey, readEntry, writeEntry } from "../../engine/files/disk-cache.ts";
+import { mayRaceWithItself } from "../trials/races/likelihood.ts";
 import { noteOf } from "../workloads/generated-workload.ts";
 import type { Surveyor } from "./surveyor.ts";
 
@@ -7,13 +9,8 @@ import type { Surveyor } from "./surveyor.ts";
 const SHARE = 0.3;
 /** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
 const SEARCH_SHARE = 0.25;
-/** With a real database, a search needs about this long to start the system and finish one pair. A short budget reserves it too. */
-const SEARCH_MS_MIN = 10_000;
-/**
- * Searching the first races early means probing the operations again, so do it only if probing took at most this share of the
- * budget.
- */
-const REPEATED_SHARE = 0.1;
+/** After this share of the budget, the first stage of a race search stops surveying as soon as it has a route to race. */
+const FIRST_STAGE_SHARE = 0.1;
 /** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
 const MORE_TIME = 1.5;
 
@@ -34,17 +31,20 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
 
   return async (site, options) => {
     const [leftOut, writes]: [string[], string[]] = [[], []];
-    let wasLate = false;
+    let [wasLate, endsEarly] = [false, false];
     const catalogs = await surveyor(site, {
       ...options,
-      hasTimeToRepeat: () => leftOut.length === 0 && leftMs() > (1 - REPEATED_SHARE) * limitMs,
-      isOutOfTime: () => leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
+      isOutOfTime: () => endsEarly || leftMs() < SEARCH_SHARE * limitMs,
       *choose(operations, survey) {
         // Save a halved share up front, so that the next command tries fewer operations if this one runs out of time.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);
         const reservedMs = (1 - share) * leftMs();
         for (const [source, f] of operations) {
-          const isLate = writes.length > 0 && leftMs() < reservedMs;
+          endsEarly ||=
+            options.onlyFirstPairs === true &&
+            leftMs() < (1 - FIRST_STAGE_SHARE) * limitMs &&
+            survey.operations.some(mayRaceWithItself);
+          const isLate = endsEarly || (writes.length > 0 && leftMs() < reservedMs);
           wasLate ||= isLate && !done.includes(f);
           if (isLate || done.includes(f)) leftOut.push(f);
           else yield [source, f];
@@ -60,13 +60,13 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       );
     if (leftOut.length === 0) return catalogs;
     const labels = leftOut.map(options.labelOf);
-    const why = "left out to stay within --time-budget";
     const advice = `${wasLate ? "the next run picks other operations, and " : ""}a larger budget covers all operations and saves that survey for later runs`;
     return catalogs.map((catalog) => ({
       ...catalog,
       isCut: true,
-      skipped: [...(catalog.skipped ?? []), ...labels.map((request) => ({ request, why }))],
-      notes: [...noteOf(`${why} (${advice})`, labels), ...catalog.notes],
+      skipped: [...(catalog.skipped ?? []), ...labels.map((request) => ({ request, why: UNSURVEYED }))],
+      // A first stage gives no advice, because the next stage surveys more operations.
+      notes: [...noteOf(`${UNSURVEYED} (${advice})`, catalog.isFirstStage ? [] : labels), ...catalog.notes],
     }));
   };
 }

@@ -1,7 +1,7 @@
 /** Summarizes what a service campaign did and did not test. Every report format shows this next to its verdict. */
 import { subjectName } from "../../engine/contract/subject.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
-import { isTrialCheck, isTrialScenario, type RaceCount } from "../../campaign/trials/trials.ts";
+import { isTrialCheck, isTrialScenario, type RaceCount, UNSURVEYED } from "../../campaign/trials/trials.ts";
 import { groupBy, pushTo } from "../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../campaign/search/document/document.ts";
@@ -174,6 +174,10 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
   ({ races }) => {
     const unraced = unracedIn(races).map(({ request, table, why }) => `${request} on ${table}: ${why}`);
     return unraced.length === 0 ? null : `Not raced: ${unraced.join("; ")}`;
+  },
+  ({ races: { skipped = [] } = {} }) => {
+    const routes = new Set(skipped.flatMap(({ request, why }) => (why === UNSURVEYED ? request : [])));
+    return routes.size === 0 ? null : `Not raced, ${UNSURVEYED}: ${[...routes].join(", ")}`;
   },
   ({ faults }) =>
     faults === undefined

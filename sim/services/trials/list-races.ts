@@ -14,9 +14,8 @@ import type { Survey } from "./survey.ts";
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {
-  /** Stop after the first stage, provided that it found pairs and `hasTimeToRepeat` allows listing the rest later. */
+  /** Stop after the first stage, provided that it found pairs. */
   readonly onlyFirstPairs?: boolean | undefined;
-  readonly hasTimeToRepeat?: (() => boolean) | undefined;
   /** Once this is true, the listing adds only the pairs that need no further request. */
   readonly isOutOfTime?: (() => boolean) | undefined;
 }
@@ -33,13 +32,15 @@ interface ListedRaces {
 export async function listRaces(
   survey: Survey,
   options: ConstructorParameters<typeof PairList>[1],
-  { onlyFirstPairs = false, hasTimeToRepeat = () => true, isOutOfTime = () => false }: ListingLimits,
+  { onlyFirstPairs = false, isOutOfTime = () => false }: ListingLimits,
 ): Promise<ListedRaces> {
   const list = new PairList(survey, options);
   const first: ListedPair[] = [];
+  // The first pairs need few requests, so they are listed even if time has run out.
+  survey.isStopped = () => false;
   for (const [a, b] of likeliestRoutes(survey.operations.filter((each) => !isRepeat(each))))
     if (first.length < FIRST_PAIRS_MAX) first.push(...(await list.addAsSurveyed(a, b)));
-  const endsEarly = onlyFirstPairs && first.length > 0 && hasTimeToRepeat();
+  const endsEarly = onlyFirstPairs && first.length > 0;
   survey.isStopped = () => endsEarly || isOutOfTime();
   const { pairs, obligations } = await list.addRest();
 

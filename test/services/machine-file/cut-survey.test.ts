@@ -1,7 +1,9 @@
 /** What a survey leaves out when time is short. */
 import { randomUUID } from "node:crypto";
 import { expect, test } from "vitest";
+import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import { testedLines } from "../../../sim/services/report/tested.ts";
 import { pairCounts, recounted } from "../../../sim/services/search/pair-counts.ts";
 import { cutShort } from "../../../sim/services/machine-file/cut-survey.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
@@ -75,12 +77,19 @@ test("the first pairs need fewer requests, and have the same seeds as in the who
   expect([first.isFirstStage, whole.isFirstStage]).toEqual([true, undefined]);
 });
 
-test("with a time budget, the listing stops after the first pairs only if there is time to repeat their survey", async () => {
-  const { sentCount } = await racesOf({ onlyFirstPairs: true });
+test("with a time budget, the first stage races the routes that a tenth of it has surveyed, and names the others", async () => {
+  const { sentCount, pairs } = await racesOf({ onlyFirstPairs: true });
   const ample = await racesOf({ onlyFirstPairs: true, writesMax: 20 * sentCount });
-  const tight = await racesOf({ onlyFirstPairs: true, writesMax: 8 * sentCount });
-  expect([ample.isFirstStage, tight.isFirstStage]).toEqual([true, undefined]);
-  expect(tight.pairs.length).toBeGreaterThanOrEqual(ample.pairs.length);
+  expect([ample.isFirstStage, ample.isCut, ample.pairs]).toEqual([true, undefined, pairs]);
+
+  const tight = await racesOf({ onlyFirstPairs: true, writesMax: sentCount / 2 });
+  expect([tight.isFirstStage, tight.isCut]).toEqual([true, true]);
+  expect(tight.pairs.map(({ routes }) => routes)).toEqual([["POST /a", "POST /a"]]);
+  expect(tight.sentCount).toBeLessThanOrEqual(sentCount / 3);
+  const tally = { ...emptyTally, seedCount: 1, ...pairCounts(tight, 1, { pairs: 1 }) };
+  expect(testedLines([{ policy: "a.sim.ts", tally } as CampaignRow])).toContain(
+    "Not raced, left out to stay within --time-budget: POST /b, POST /c",
+  );
 });
 
 test("the results of the first pairs count towards the obligations of the whole listing", async () => {
@@ -99,16 +108,6 @@ test("the results of the first pairs count towards the obligations of the whole 
     ["POST /b", 0, expect.stringContaining("never overlapped")],
     ["POST /c", 0, undefined],
   ]);
-});
-
-test("a budget of 12 seconds ends the listing early, to leave the search 10 of them", async () => {
-  const writesMax = 2 * (await racesOf({})).sentCount;
-  const [short, long] = [
-    await racesOf({ writesMax, writeMs: 12_000 / writesMax }),
-    await racesOf({ writesMax }),
-  ];
-  expect([short.isCut, long.isCut]).toEqual([true, undefined]);
-  expect(short.pairs.length).toBeGreaterThan(0);
 });
 
 test("a budget that ends during the listing keeps the pairs so far, and names the unfinished routes", async () => {

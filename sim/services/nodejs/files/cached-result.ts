@@ -11,6 +11,7 @@ import {
   hasUnknownInput,
   type Inputs,
   inputsSoFar,
+  lookAgain,
   noteRead,
   readFiles,
   withOwnInputs,
@@ -41,8 +42,8 @@ export interface ResultOptions<T> {
   readonly isTemporary?: (result: T) => boolean;
 }
 
-/** The ids of the stored results that this thread has written or reused. */
-export const usedEntries = new Set<string>();
+/** The keys of the stored results that this thread has written or reused, by their ids. */
+export const usedEntries = new Map<string, EntryKey>();
 
 /** The ids of stored results that another thread has just validated or written. They are reused even if a file has changed since. */
 export const trustedEntries = new Set<string>();
@@ -74,7 +75,7 @@ export async function cachedResult<T>(
   const kept = isRenewed ? undefined : (readEntry(fullKey) as Entry | undefined);
   const found = kept && accepts?.(resultIn(kept, shared) as T) !== false ? kept : undefined;
   if (found !== undefined && holds(found)) {
-    usedEntries.add(found.id);
+    usedEntries.set(found.id, fullKey);
     adopt(found);
     return resultIn(found, shared) as T;
   }
@@ -101,11 +102,23 @@ export async function cachedResult<T>(
     secrets: readsFiles ? knownSecrets.values : new Set(),
     result: { value, standIns: placeholders },
   };
-  usedEntries.add(entry.id);
+  usedEntries.set(entry.id, fullKey);
   writeEntry(fullKey, entry, {
     isTemporary: hasUnknownInput(entry.inputs) || isTemporary?.(result) === true,
   });
   return result;
+}
+
+/** Runs `edit`, which changes a file in a way that affects no run, and keeps this thread's stored results valid for the new text. */
+export function keepResultsAcross(path: string, edit: () => void): void {
+  lookAgain();
+  const stored = [...usedEntries.values()].map((key) => [key, readEntry(key) as Entry | undefined] as const);
+  const valid = stored.filter(([, entry]) => entry !== undefined && areUnchanged(entry.inputs));
+  edit();
+  lookAgain();
+  for (const [key, entry] of valid as [EntryKey, Entry][])
+    if (!hasUnknownInput(entry.inputs) && [...new Set(changedPaths(entry.inputs))].join() === path)
+      writeEntry(key, { ...entry, inputs: asNow(entry.inputs) });
 }
 
 function adopt(entry: Entry): void {

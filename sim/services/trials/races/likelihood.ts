@@ -2,7 +2,7 @@
 import { isLock } from "../../calls/locks.ts";
 import type { ListedPair } from "../listed-pair.ts";
 import { conflictsWith, namesIn, type Profile } from "../orders.ts";
-import type { Candidate, Surveyed } from "../surveyed.ts";
+import { type Candidate, hasEffect, type Surveyed } from "../surveyed.ts";
 
 type Steps = Pick<Profile, "calls" | "reads" | "writes">;
 
@@ -27,6 +27,10 @@ function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
     usesMemory || [a, b].some(({ calls, storesLocally }) => calls.length === 0 || storesLocally);
   return Math.max(exposureOf(a, b), exposureOf(b, a), isUnseen ? 2 : 0);
 }
+
+/** Whether two requests of this write can overlap and are among the `likeliestRoutes`. */
+export const mayRaceWithItself = (of: Surveyed): boolean =>
+  !of.isAtomic && hasEffect(of) && likeliestRoutes([of]).length > 0;
 
 /** The pairs of operations that may race without a lock, the likeliest first. Among equals, an operation with itself comes first. */
 export function likeliestRoutes(operations: readonly Surveyed[]): (readonly [Surveyed, Surveyed])[] {

@@ -1,0 +1,59 @@
+/** Which race search a report shows if the first stage had surveyed only some of the routes. */
+import { expect, test } from "vitest";
+import { emptyTally } from "../../sim/campaign/search/tally.ts";
+import type { PreparedCampaign } from "../../sim/cli/commands/prepare-campaign.ts";
+import type { FinishedCampaign } from "../../sim/cli/commands/printed-campaign.ts";
+import { searchInStages } from "../../sim/cli/commands/search-in-stages.ts";
+import { startBudget } from "../../sim/cli/commands/time-budget.ts";
+
+interface Stage {
+  readonly pairs: number;
+  readonly violations?: readonly string[];
+  readonly warnings?: readonly string[];
+  readonly isComplete?: boolean;
+  readonly failure?: string;
+}
+
+const problemsOf = (causes: readonly string[] = []) =>
+  causes.map((cause) => ({ name: "race", shape: [cause] }));
+
+/** @returns the files of the reported jobs, and the number of pairs in the first row */
+async function reported(early: Stage, late: Stage) {
+  const jobOf = (file: string, scenario: string, failure?: string) => ({
+    file,
+    policy: "a.sim.ts",
+    trials: { scenario, pairs: [], failure },
+  });
+  const whole = {
+    jobs: [jobOf("late", "races", late.failure), jobOf("faults", "partial-failures", late.failure)],
+  };
+  // A list of first pairs that no later catalog has.
+  const pairs = { slice: () => ({ map: () => ["other plan"] }) };
+  const job = { ...jobOf("early", "races"), trials: { scenario: "races", pairs } };
+  const first = { jobs: [job], whole: () => Promise.resolve(whole) } as unknown as PreparedCampaign;
+  let { jobs } = first;
+  const ran = await searchInStages(first, startBudget(60_000), (stage, begun) => {
+    jobs = stage.jobs;
+    const own = stage.jobs[0]?.file === "early" ? early : late;
+    const [violations, warnings] = [problemsOf(own.violations), problemsOf(own.warnings)];
+    const tally = { ...emptyTally, violations, warnings, races: { pairs: own.pairs } };
+    const report = { rows: [{ tally, isComplete: own.isComplete === true }], timings: { rows: [{}] } };
+    return Promise.resolve({ report, firstResults: begun ? undefined : [] } as unknown as FinishedCampaign);
+  });
+  return [(ran.jobs ?? jobs).map(({ file }) => file).join(), ran.report.rows[0]?.tally.races?.pairs];
+}
+
+test.each<[string, Stage, Stage, "early" | "late"]>([
+  ["is complete", { pairs: 3, violations: ["a"] }, { pairs: 2, isComplete: true }, "late"],
+  ["has tried more pairs", { pairs: 3 }, { pairs: 4 }, "late"],
+  ["has tried no pair", { pairs: 3 }, { pairs: 0 }, "early"],
+  ["has not reached a failure of the first", { pairs: 3, violations: ["a"] }, { pairs: 9 }, "early"],
+  ["has not reached a warning of the first", { pairs: 3, warnings: ["a"] }, { pairs: 9 }, "early"],
+  ["has the only failure", { pairs: 3, warnings: ["a"] }, { pairs: 1, violations: ["b"] }, "late"],
+])("if the second stage %s, the report shows the stage that got further", async (_, early, late, shown) => {
+  expect(await reported(early, late)).toEqual([`${shown},faults`, { early, late }[shown].pairs]);
+});
+
+test("a second survey that runs out of time is no error of the service", async () => {
+  expect(await reported({ pairs: 3 }, { pairs: 0, failure: "had not ended" })).toEqual(["early", 3]);
+});
