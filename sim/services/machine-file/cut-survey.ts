@@ -9,6 +9,8 @@ import type { Surveyor } from "./surveyor.ts";
 const SHARE = 0.3;
 /** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
 const SEARCH_SHARE = 0.25;
+/** With a real database, ending the survey and searching one pair take about this long. A short budget reserves it too. */
+const SEARCH_MS_MIN = 10_000;
 /** After this share of the budget, the first stage of a race search stops surveying as soon as it has a route to race. */
 const FIRST_STAGE_SHARE = 0.1;
 /** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
@@ -34,7 +36,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
     let [wasLate, endsEarly] = [false, false];
     const catalogs = await surveyor(site, {
       ...options,
-      isOutOfTime: () => endsEarly || leftMs() < SEARCH_SHARE * limitMs,
+      isOutOfTime: () => endsEarly || leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
       *choose(operations, survey) {
         // Save a halved share up front, so that the next command tries fewer operations if this one runs out of time.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);

@@ -36,8 +36,6 @@ export async function listRaces(
 ): Promise<ListedRaces> {
   const list = new PairList(survey, options);
   const first: ListedPair[] = [];
-  // The first pairs need few requests, so they are listed even if time has run out.
-  survey.isStopped = () => false;
   for (const [a, b] of likeliestRoutes(survey.operations.filter((each) => !isRepeat(each))))
     if (first.length < FIRST_PAIRS_MAX) first.push(...(await list.addAsSurveyed(a, b)));
   const endsEarly = onlyFirstPairs && first.length > 0;

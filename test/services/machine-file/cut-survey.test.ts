@@ -110,6 +110,16 @@ test("the results of the first pairs count towards the obligations of the whole 
   ]);
 });
 
+test("a budget of 12 seconds ends the listing early, to leave the search 10 of them", async () => {
+  const writesMax = 2 * (await racesOf({})).sentCount;
+  const [short, long] = [
+    await racesOf({ writesMax, writeMs: 12_000 / writesMax }),
+    await racesOf({ writesMax }),
+  ];
+  expect([short.isCut, long.isCut]).toEqual([true, undefined]);
+  expect(short.pairs.length).toBeGreaterThan(0);
+});
+
 test("a budget that ends during the listing keeps the pairs so far, and names the unfinished routes", async () => {
   const whole = await racesOf({});
   const cut = await racesOf({ writesMax: whole.sentCount - 1 });
