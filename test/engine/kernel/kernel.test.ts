@@ -91,14 +91,13 @@ describe("the kernel", () => {
     expect(Date.now()).toBeTypeOf("number");
   });
 
-  test("can be aborted during a long run", async () => {
-    const kernel = testKernel(10_000_000, () => true);
+  test("lets a real timer fire during a long run, and can be aborted by it", async () => {
+    let hasTimerFired = false;
+    const kernel = testKernel(10_000_000, () => hasTimerFired);
     const again = () => void kernel.schedule(kernel.nowUs + 1, 0, 1, cause, again);
     again();
-    let timersRan = 0;
-    const timer = setInterval(() => timersRan++, 0);
+    setTimeout(() => (hasTimerFired = true), 0);
     await expect(kernel.run(9_000_000)).rejects.toThrow(AbortedError);
-    clearInterval(timer);
     expect(kernel.eventCount).toBeGreaterThan(1000);
   });
 
