@@ -2,7 +2,6 @@
 import { existsSync } from "node:fs";
 import type { RunRecord } from "../../engine/contract/invariant.ts";
 import { hasRule } from "../../engine/contract/plan.ts";
-import type { EntryKey } from "../../engine/files/disk-cache.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import type { Program } from "../nodejs/program/program.ts";
 import {
@@ -25,7 +24,7 @@ import { withFirstStart } from "./first-start.ts";
 import { shortfallOf } from "./tested/working-writes.ts";
 import { inventoryOf, triedWritesOf } from "./tested/writes.ts";
 import { dirname, hostPath, relative, resolve } from "../nodejs/host/paths.ts";
-import { contextOf } from "./workload-context.ts";
+import { BaselineRuns } from "./workload-context.ts";
 import type { ProgramSystem } from "./fit-plan.ts";
 
 export interface BindListeners {
@@ -46,51 +45,25 @@ export async function bindGenerated(
 ): Promise<ProgramSystem> {
   const { file } = deployment;
   const { $openapi, $tests, $recorded, ...own } = services.operations;
-  const startups = new Map<string, number>();
-  const keys: EntryKey[] = [];
-  const crashes = new Map<string, readonly string[]>();
-  const limits = { areMet: false };
+
   const hosts = deployment.machines.flatMap(({ name, service }) => [name, service]);
   const observed = watchJobs && {
     ...withPrograms(deployment, (program) => watchJobs(program, hosts)),
     waitsForJobs: () => true,
   };
-  const learned = { startups, keys, crashes, limits, onBaseline };
-  const context = contextOf(services, observed ?? deployment, $openapi ?? $tests ?? $recorded ?? {}, learned);
-  if ($openapi && $tests)
-    throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
-  if ($recorded && ($openapi ?? $tests))
-    throw new WorkloadError("expected recorded() without openapi() or tests(): use two machine files");
-  const workload: GeneratedWorkload = $tests
-    ? await (await import("../workloads/tests/load-tests.ts")).loadTests($tests, context)
-    : $recorded
-      ? await (
-          await import("../workloads/recorded/load-recorded.ts")
-        ).loadRecorded($recorded, { ...context, isNewCheckout }, recording)
-      : await (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
+  const runs = new BaselineRuns(
+    services,
+    observed ?? deployment,
+    $openapi ?? $tests ?? $recorded ?? {},
+    onBaseline,
+  );
+  const { context, startups, crashes } = runs;
+  const workload = await loadWorkload(services, context, isNewCheckout, recording);
   const taken = Object.keys(own).find((f) => Object.hasOwn(workload.operations, f));
   if (taken !== undefined)
     throw new WorkloadError(`"${taken}" is also a generated operation: choose another name`);
   onWorkload?.(workload, context);
-  const generated: Deployment["generated"] = (instance, plan, memory, _calls, mails, sockets) => {
-    let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
-    function clientFor(declared: object): Client {
-      const client = clientOf(instance, declared, mails, sockets);
-      return hasRule(plan, "other-addresses") ? withOtherAddresses(client) : client;
-    }
-    return (call, declared) => {
-      if (plan.trials !== undefined && !Object.hasOwn(own, call.f))
-        return (perform ??= workload.trials?.start(clientFor(declared)))?.(call as WorkloadCall);
-      if (!Object.hasOwn(workload.operations, call.f)) return undefined;
-      const { id, atMs } = call as WorkloadCall;
-      // Skip operations that faults delayed into the final phase, and a final operation that shrinking moved too early.
-      const isFinal = id === FINAL_ID;
-      if (isFinal !== atMs >= plan.phases.settleMs && call.f !== services.audit)
-        return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });
-      perform ??= workload.start(clientFor(declared), variantOf(deployment, plan.policy), plan, memory);
-      return perform(call as WorkloadCall);
-    };
-  };
+  const generated = performerOf(workload, own, deployment);
   const operations = { ...workload.operations, ...own } as ServiceSystem["operations"];
   const inventories = new Map(
     context.variants.map((variant) => {
@@ -103,28 +76,17 @@ export async function bindGenerated(
     inventories,
     ...($tests && { operations: null }),
   };
+  const realProblem = "generated operations work only in simulated runs: leave out --real";
   const parts = {
     services: { ...services, operations },
-    deployment: { ...deployment, generated, generatedIntent, labels: workload.trials?.labels },
+    deployment: { ...deployment, generated, generatedIntent, realProblem, labels: workload.trials?.labels },
     assemble,
   };
   const system = assemble(parts.services, parts.deployment, workload.invariants);
-  const { outcomes, privateFiles = [] } = workload;
-  const missing = privateFiles
-    .filter((path) => !existsSync(hostPath(path)))
-    .map((path) => relative(dirname(resolve(file)), path));
-  const { source } = fieldsOf($recorded);
-  const shortfall =
-    outcomes &&
-    shortfallOf(
-      triedWritesOf(outcomes),
-      services.workingWrites ?? 0,
-      missing,
-      typeof source === "string" ? source : undefined,
-    );
+  const shortfall = writeShortfallOf(workload, services, file);
   const bound: ProgramSystem = {
     ...system,
-    withOneAddress: limits.areMet ? deployment.withOneAddress : undefined,
+    withOneAddress: runs.hasMetRateLimit ? deployment.withOneAddress : undefined,
     rulesOf: (plan) => [...(system.rulesOf?.(plan) ?? []), "other-addresses"],
     shortfall: shortfall && `${file}: ${shortfall}`,
     startupMs: (subject) => Promise.resolve(startups.get(variantOf(deployment, subject)) ?? 0),
@@ -141,17 +103,69 @@ export async function bindGenerated(
         request: ({ id }, request) => ({ ...request, id, atMs: nowUs() / 1000 }),
       }),
     },
-    ...(system.programs && {
-      programs: {
-        ...system.programs,
-        problem: () => `${file}: generated operations work only in simulated runs: leave out --real`,
-      },
-    }),
   };
   return withPairFinder(
     { ...services, operations: own },
     deployment,
     withFirstStart(bound, parts),
-    workload.trials && { ...workload.trials, key: keys, inventories },
+    workload.trials && { ...workload.trials, key: runs.keys, inventories },
   );
+}
+
+async function loadWorkload(
+  { operations: { $openapi, $tests, $recorded } }: ServiceSystem,
+  context: WorkloadContext,
+  isNewCheckout: boolean | undefined,
+  recording: Source | undefined,
+): Promise<GeneratedWorkload> {
+  if ($openapi && $tests)
+    throw new WorkloadError("expected openapi() or tests(), not both: use two machine files");
+  if ($recorded && ($openapi ?? $tests))
+    throw new WorkloadError("expected recorded() without openapi() or tests(): use two machine files");
+  if ($tests) return (await import("../workloads/tests/load-tests.ts")).loadTests($tests, context);
+  if (!$recorded)
+    return (await import("../workloads/openapi/load-openapi.ts")).loadOpenapi($openapi, context);
+  const { loadRecorded } = await import("../workloads/recorded/load-recorded.ts");
+  return loadRecorded($recorded, { ...context, isNewCheckout }, recording);
+}
+
+/** Returns the function with which the client machine performs generated operations. @param own the hand-written operations */
+function performerOf(
+  workload: GeneratedWorkload,
+  own: object,
+  deployment: Deployment,
+): NonNullable<Deployment["generated"]> {
+  return (instance, plan, memory, _calls, mails, sockets) => {
+    let perform: ReturnType<GeneratedWorkload["start"]> | undefined;
+    function clientFor(declared: object): Client {
+      const client = clientOf(instance, declared, mails, sockets);
+      return hasRule(plan, "other-addresses") ? withOtherAddresses(client) : client;
+    }
+    return (call, declared) => {
+      if (plan.trials !== undefined && !Object.hasOwn(own, call.f))
+        return (perform ??= workload.trials?.start(clientFor(declared)))?.(call as WorkloadCall);
+      if (!Object.hasOwn(workload.operations, call.f)) return undefined;
+      const { id, atMs } = call as WorkloadCall;
+      // Skip operations that faults delayed into the final phase, and a final operation that shrinking moved too early.
+      const isFinal = id === FINAL_ID;
+      if (isFinal !== atMs >= plan.phases.settleMs && call.f !== deployment.audit)
+        return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });
+      perform ??= workload.start(clientFor(declared), variantOf(deployment, plan.policy), plan, memory);
+      return perform(call as WorkloadCall);
+    };
+  };
+}
+
+/** Returns an error message if fewer writes work than the machine file expects. */
+function writeShortfallOf(
+  { outcomes, privateFiles = [] }: GeneratedWorkload,
+  { operations, workingWrites = 0 }: ServiceSystem,
+  file: string,
+): string | undefined {
+  const missing = privateFiles
+    .filter((path) => !existsSync(hostPath(path)))
+    .map((path) => relative(dirname(resolve(file)), path));
+  const { source } = fieldsOf(operations["$recorded"]);
+  const requestFile = typeof source === "string" ? source : undefined;
+  return outcomes && shortfallOf(triedWritesOf(outcomes), workingWrites, missing, requestFile);
 }

@@ -56,6 +56,7 @@ function withSuite(deployment: Deployment, suite: Suite, found: Found): Deployme
   }
   return {
     ...deployment,
+    realProblem: "recordedTests() works only in simulated runs: leave out --real",
     generatedIntent: { operations: null },
     labels: new Map(suite.requests.map(({ id, label }) => [id, label])),
     generated:
@@ -185,12 +186,6 @@ export async function bindRecordedTests(
     notes: [...(system.notes ?? []), ...notes],
     ...(shortfall && { shortfall: `${file}: ${[shortfall, ...summary.notes].join("; ")}` }),
     startupMs: () => Promise.resolve(found.readyMs),
-    ...(system.programs && {
-      programs: {
-        ...system.programs,
-        problem: () => `${file}: recordedTests() works only in simulated runs: leave out --real`,
-      },
-    }),
   };
   return withPairFinder({ ...services, operations: {} }, deployment, bound, {
     onlyTrials: ONLY_TRIALS,

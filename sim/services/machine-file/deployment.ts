@@ -42,6 +42,8 @@ export interface Deployment {
   readonly backends: ReadonlyMap<string, BackendMachine>;
   /** Notes for the user on how this deployment differs from the machine file. */
   readonly notes?: readonly string[];
+  /** Why the system cannot run as real processes, if its workload rules that out. */
+  readonly realProblem?: string;
   /** Overrides for the `Intent` fields (what the system is meant to test) that only a generated workload can supply. */
   readonly generatedIntent?: Partial<Intent>;
   /** If set, a program that keeps retrying a command that `cache()` rejects does not abort the run. Its connection is paused. */

@@ -17,7 +17,7 @@ import { parseNodeOptions } from "../nodejs/program/node-options.ts";
 
 /** @param servers the installed database servers that the machines need */
 export function createServicePrograms(
-  { file, machines, variants, backends }: Deployment,
+  { file, machines, variants, backends, realProblem }: Deployment,
   servers: readonly InstalledServer[],
 ): Programs {
   const asked = calledMachines({ machines });
@@ -27,6 +27,7 @@ export function createServicePrograms(
     clientMachine: CLIENTS,
     isTerminated: true,
     problem() {
+      if (realProblem !== undefined) return `${file}: ${realProblem}`;
       if (servers.some(({ replication }) => replication !== undefined))
         return `${file}: failover works only in simulated runs: leave out replica`;
       if (machines.some(({ settings }) => addressingOf(settings) !== undefined))
@@ -37,7 +38,7 @@ export function createServicePrograms(
         return `${file}: the setup of a program works only in simulated runs: run these programs yourself`;
       if (machines.some(({ settings }) => settings.files !== undefined))
         return `${file}: the option files works only in simulated runs`;
-      const problem = [...backends.values()].find(({ realProblem }) => realProblem)?.realProblem;
+      const problem = [...backends.values()].find((each) => each.realProblem)?.realProblem;
       if (problem !== undefined) return `${file}: ${problem}`;
       const folder = machines
         .flatMap(({ settings }) => foldersOf(file, settings))

@@ -7,6 +7,7 @@ import { didYouMean, suggest } from "../../engine/text/suggest.ts";
 import { progressShape } from "../../engine/registry/custom/own-system-shape.ts";
 import { EXPECTED_START, wallStartOf } from "../nodejs/time/wall-start.ts";
 import { CHECK_NAMES } from "../calls/checks/check-levels.ts";
+import { aFunction } from "../../engine/contract/module-shape.ts";
 
 /** Reserved host names, which already have a meaning in the simulated network. */
 const TAKEN: readonly string[] = [CLIENTS, "cluster", "localhost"];
@@ -14,7 +15,6 @@ const MACHINES_MAX = 100;
 /** Plans allow names of up to 64 characters, and a service's machines need space for a numeric suffix. */
 const HOST_LENGTH_MAX = 60;
 
-const aFunction = z.custom((value) => typeof value === "function", "expected a function");
 /** The last label of a host name must start with a letter, so that it cannot be mistaken for an IP address. */
 const HOST_NAME = /^(?:[a-z0-9][a-z0-9-]*\.)*[a-z][a-z0-9-]*$/;
 const hostName = z
@@ -39,6 +39,7 @@ const forwarded = z
   );
 const hostPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'expected a host and a port, such as "db:5432"');
 
+const strings = z.array(z.string()).optional();
 const count = z.int().min(1).max(MACHINES_MAX).optional();
 
 const path = z.string().min(1).max(1024);
@@ -46,8 +47,8 @@ const path = z.string().min(1).max(1024);
 const stepSchema = z.strictObject(
   {
     program: path,
-    args: z.array(z.string()).optional(),
-    stdin: z.array(z.string()).optional(),
+    args: strings,
+    stdin: strings,
     env: environment.optional(),
     envFile: z.union([z.string(), z.array(z.string())], "expected a path, or a list of paths").optional(),
     cwd: path.optional(),
@@ -224,6 +225,9 @@ const machineSchema = z.unknown().superRefine((value, context) => {
   }
 });
 
+/** The options with which each search can be told to overlook a finding or a table. */
+const exceptions = { accept: strings, ignore: strings };
+
 const systemSchema = z.looseObject({
   machines: z
     .record(hostName, machineSchema)
@@ -248,30 +252,19 @@ const systemSchema = z.looseObject({
     )
     .optional(),
   races: z
-    .strictObject({
-      accept: z.array(z.string()).optional(),
-      ignore: z.array(z.string()).optional(),
-      compare: z.array(z.string()).optional(),
-      setup: z.array(z.string()).optional(),
-      users: z.literal([1, 2]).optional(),
-    })
+    .strictObject({ ...exceptions, compare: strings, setup: strings, users: z.literal([1, 2]).optional() })
     .optional(),
   partialFailures: z
     .strictObject({
-      accept: z.array(z.string()).optional(),
-      ignore: z.array(z.string()).optional(),
-      compare: z.array(z.string()).optional(),
-      webhooks: z.array(z.string()).optional(),
-      critical: z.array(z.string()).optional(),
+      ...exceptions,
+      compare: strings,
+      webhooks: strings,
+      critical: strings,
       settleMs: z.number().min(1000).max(3_600_000).optional(),
     })
     .optional(),
   scaleOut: z
-    .strictObject({
-      accept: z.array(z.string()).optional(),
-      ignore: z.array(z.string()).optional(),
-      settleMs: z.number().min(1000).max(86_400_000).optional(),
-    })
+    .strictObject({ ...exceptions, settleMs: z.number().min(1000).max(86_400_000).optional() })
     .optional(),
   recordsCalls: z.boolean().optional(),
   recordsEffects: z.boolean().optional(),

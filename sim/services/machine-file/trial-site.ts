@@ -8,26 +8,28 @@ import type { Site } from "../trials/site.ts";
 import { calledMachines, type Deployment } from "./deployment.ts";
 import { scale } from "./instances.ts";
 import { unreachableIn } from "./unreachable.ts";
+import type { ServiceProcesses } from "./service-processes.ts";
 
-/** The members of `Site` that the run's host must supply. */
-export type OfHost = Pick<
-  Site,
-  "driver" | "calls" | "coverage" | "roleOf" | "endings" | "listenToOutput" | "watchEffects"
->;
+/** The members of `Site` that do not come from the run's processes. */
+export type OfHost = Pick<Site, "driver" | "coverage" | "watchEffects">;
 
 export function atSite<T>(
   deployment: Deployment,
   plan: Plan,
-  { kernel, world, instances }: WatchedSystem,
+  { system, callWatch, endings, roleOf, listenToOutput, nowUs }: ServiceProcesses,
   ofHost: OfHost,
   work: (site: Site) => Promise<T>,
 ): Promise<T> {
   const { machines, labels, tests } = deployment;
   const called = calledMachines(deployment);
-  const nowUs = (): number => kernel.nowUs;
+  const { kernel, world, instances } = system as WatchedSystem;
   const isUp = (name: string): boolean => world.machine(name).isUp;
   const site: Omit<Site, "timers"> = {
     ...ofHost,
+    calls: callWatch?.tap as Site["calls"],
+    roleOf,
+    endings: () => endings.all,
+    listenToOutput,
     machines: called,
     scale: (size) => scale({ kernel, world }, machines, size),
     eventCount: () => kernel.eventCount,
@@ -45,7 +47,7 @@ export function atSite<T>(
     troubles: () =>
       programTroubles(
         {
-          endings: ofHost.endings(),
+          endings: endings.all,
           unreachable: unreachableIn(world.sockets.deadEnds, machines),
           machines: machines.map(({ name }) => ({ machine: name, isUp: isUp(name) })),
         },
@@ -53,7 +55,7 @@ export function atSite<T>(
       ),
   };
   return withPendingTimers(
-    (name) => ofHost.roleOf(name) === "program",
+    (name) => roleOf(name) === "program",
     nowUs,
     (timers) => work({ ...site, timers }),
   );

@@ -16,17 +16,7 @@ import { runWithoutFaults } from "./without-faults.ts";
 
 const TIMEOUT_MS = 5000;
 
-interface Learned {
-  /** Output: the time at which each variant is ready. */
-  readonly startups: Map<string, number>;
-  /** Output: everything that the workload depends on, apart from the system and its files. */
-  readonly keys: EntryKey[];
-  /** Output: notes about programs that exited during the fault-free requests, by variant. */
-  readonly crashes: Map<string, readonly string[]>;
-  /** Output: whether any fault-free request received a 429. */
-  readonly limits: { areMet: boolean };
-  readonly onBaseline: ((record: RunRecord) => void) | undefined;
-}
+type OnBaseline = ((record: RunRecord) => void) | undefined;
 
 /** Describes a crash during the fault-free run. It is reported here, since the search may never resend the request that caused it. */
 const crashesIn = ({ endings = [] }: RunRecord, called: string, readyMs: number): string[] =>
@@ -49,33 +39,62 @@ function folderOf(file: string, machine: ServiceMachine | undefined): string {
   return isHere ? dirname(file) : (machine?.folder ?? dirname(program));
 }
 
-export function contextOf(
-  services: ServiceSystem,
-  deployment: Deployment,
-  settings: object,
-  { startups, keys, crashes, limits, onBaseline }: Learned,
-): WorkloadContext {
-  const { file, machines } = deployment;
-  const [first = "", ...others] = calledMachines(deployment);
-  const [variant = "", ...variants] = Object.keys(deployment.variants);
-  const envOf = (name: string) =>
-    textsOf({ ...machines[0]?.settings.env, ...deployment.variants[name]?.env });
-  const { port = Number(envOf(variant)["PORT"] ?? 80) } = settings as { readonly port?: number };
+export class BaselineRuns {
+  /** The time at which each variant is ready. */
+  readonly startups = new Map<string, number>();
+  /** Everything that the workload depends on, apart from the system and its files. */
+  readonly keys: EntryKey[] = [];
+  /** Notes about programs that exited during the fault-free requests, by variant. */
+  readonly crashes = new Map<string, readonly string[]>();
+  /** Whether any fault-free request received a 429. */
+  hasMetRateLimit = false;
+  readonly context: WorkloadContext;
+  private readonly services: ServiceSystem;
+  private readonly deployment: Deployment;
+  private readonly onBaseline: OnBaseline;
 
-  const hasOneAddress = deployment.withOneAddress === undefined;
-  const pastLimits = (client: Client): Client =>
-    hasOneAddress ? client : withPatience(withOtherAddresses(client, () => void (limits.areMet = true)));
+  constructor(services: ServiceSystem, deployment: Deployment, settings: object, onBaseline: OnBaseline) {
+    this.services = services;
+    this.deployment = deployment;
+    this.onBaseline = onBaseline;
+    const { file, machines } = deployment;
+    const [first = "", ...others] = calledMachines(deployment);
+    const [variant = "", ...variants] = Object.keys(deployment.variants);
+    const envOf = (name: string) =>
+      textsOf({ ...machines[0]?.settings.env, ...deployment.variants[name]?.env });
+    const { port = Number(envOf(variant)["PORT"] ?? 80) } = settings as { readonly port?: number };
+    this.context = {
+      file: resolve(file),
+      folders: [folderOf(resolve(file), machines[0])],
+      machines: [first, ...others],
+      envOf,
+      loading: loadSettingsOf(file, machines[0]?.settings ?? {}),
+      port,
+      startMs: deployment.startMs,
+      variants: [variant, ...variants],
+      withoutFaults: (name, work, watch) => this.withoutFaults(name, work, watch),
+      once: this.once,
+    };
+  }
 
-  async function whenReady<T>(
+  private pastLimits(client: Client): Client {
+    if (this.deployment.withOneAddress === undefined) return client;
+    return withPatience(withOtherAddresses(client, () => void (this.hasMetRateLimit = true)));
+  }
+
+  private async whenReady<T>(
     name: string,
     work: (client: Client) => Promise<T>,
-    onRecord?: Learned["onBaseline"],
+    onRecord?: OnBaseline,
     watch?: Watch,
   ): Promise<T> {
+    const { deployment } = this;
+    const { port } = this.context;
+    const [first] = this.context.machines;
     let result: { readonly value: T } | undefined;
     let problem = "the run without faults did not end within an hour of virtual time";
     const record = await runWithoutFaults(
-      services,
+      this.services,
       watch === undefined ? deployment : watched(deployment, watch),
       name,
       async (client) => {
@@ -84,10 +103,10 @@ export function contextOf(
             throw new Error(
               `${first} did not listen on port ${port} within ${Math.round(client.nowMs() / 1000)} s (the option "port" sets another)`,
             );
-          const leftMs = (startups.get(name) ?? 0) - client.nowMs();
+          const leftMs = (this.startups.get(name) ?? 0) - client.nowMs();
           if (leftMs > 0) await client.sleep(leftMs);
-          else startups.set(name, Math.floor(client.nowMs()));
-          result = { value: await work(pastLimits(client)) };
+          else this.startups.set(name, Math.floor(client.nowMs()));
+          result = { value: await work(this.pastLimits(client)) };
         } catch (error) {
           problem = error instanceof Error ? error.message : String(error);
         }
@@ -95,13 +114,16 @@ export function contextOf(
       { warns: onRecord !== undefined },
     );
     onRecord?.(record);
-    crashes.set(name, [...(crashes.get(name) ?? []), ...crashesIn(record, first, startups.get(name) ?? 0)]);
+    this.crashes.set(name, [
+      ...(this.crashes.get(name) ?? []),
+      ...crashesIn(record, first, this.startups.get(name) ?? 0),
+    ]);
     if (result !== undefined) return result.value;
     throw new WorkloadError(problem + programTroubles(record, { callUs: 0, returnUs: Infinity }));
   }
 
   /** Runs `work` without faults. If the service returns 503 while it starts, measures when it is ready and runs `work` again. */
-  async function withoutFaults<T>(
+  private async withoutFaults<T>(
     name: string,
     work: (client: Client) => Promise<T>,
     watch?: Watch,
@@ -109,7 +131,7 @@ export function contextOf(
     let refused: Parameters<typeof fetch> | undefined;
     let failedWrite: typeof refused;
     let hasWritten = false;
-    const attempt = whenReady(
+    const attempt = this.whenReady(
       name,
       (client) =>
         work({
@@ -123,18 +145,19 @@ export function contextOf(
             return response;
           },
         }),
-      onBaseline,
+      this.onBaseline,
       watch,
     );
     await attempt.catch((error: unknown) => {
       // Test files send their own requests, which we do not see, so look for the status in the error message.
-      if (/\b50[23]\b/.test(String(error))) refused ??= [`http://${first}:${port}/`];
+      if (/\b50[23]\b/.test(String(error)))
+        refused ??= [`http://${this.context.machines[0]}:${this.context.port}/`];
     });
     // If all writes fail, the service may still be creating its tables, so treat it as not ready.
     if (!hasWritten) refused ??= failedWrite;
     if (refused === undefined) return attempt;
     const [url, init] = refused;
-    const readyMs = await whenReady(name, async (client) => {
+    const readyMs = await this.whenReady(name, async (client) => {
       let attempts = 0;
       const isAnswered = (): Promise<boolean> => {
         attempts++;
@@ -146,37 +169,27 @@ export function contextOf(
       return (await waitUntil(client, isAnswered)) && attempts > 1 ? Math.ceil(client.nowMs()) : null;
     });
     if (readyMs === null) return attempt;
-    startups.set(name, readyMs);
-    return whenReady(name, work, onBaseline, watch);
+    this.startups.set(name, readyMs);
+    return this.whenReady(name, work, this.onBaseline, watch);
   }
 
-  return {
-    file: resolve(file),
-    folders: [folderOf(resolve(file), machines[0])],
-    machines: [first, ...others],
-    envOf,
-    loading: loadSettingsOf(file, machines[0]?.settings ?? {}),
-    port,
-    startMs: deployment.startMs,
-    variants: [variant, ...variants],
-    withoutFaults,
-    async once(name, key, work, shared) {
-      keys.push(key);
-      const { result, readyMs, crashed, isLimited } = await cachedRuns(
-        deployment,
-        ["without faults", name, startups.get(name), keys, hasOneAddress],
-        async () => ({
-          result: await work(),
-          readyMs: startups.get(name),
-          crashed: crashes.get(name) ?? [],
-          isLimited: limits.areMet,
-        }),
-        { shared, isRenewed: onBaseline !== undefined },
-      );
-      if (readyMs !== undefined) startups.set(name, readyMs);
-      crashes.set(name, crashed);
-      limits.areMet ||= isLimited;
-      return result;
-    },
+  private readonly once: NonNullable<WorkloadContext["once"]> = async (name, key, work, shared) => {
+    const hasOneAddress = this.deployment.withOneAddress === undefined;
+    this.keys.push(key);
+    const { result, readyMs, crashed, isLimited } = await cachedRuns(
+      this.deployment,
+      ["without faults", name, this.startups.get(name), this.keys, hasOneAddress],
+      async () => ({
+        result: await work(),
+        readyMs: this.startups.get(name),
+        crashed: this.crashes.get(name) ?? [],
+        isLimited: this.hasMetRateLimit,
+      }),
+      { shared, isRenewed: this.onBaseline !== undefined },
+    );
+    if (readyMs !== undefined) this.startups.set(name, readyMs);
+    this.crashes.set(name, crashed);
+    this.hasMetRateLimit ||= isLimited;
+    return result;
   };
 }

@@ -92,7 +92,8 @@ const heldPairs = () => import("../machine-file/changes/held-pairs.ts");
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { policy } = task.job;
   const catalog = task.job.trials as TrialCatalog;
-  const search = (): Promise<BatchResult> => searchPairs(task, registry, control);
+  const search = async (): Promise<BatchResult> =>
+    catalog.failure === undefined ? searchPairs(task, registry, control) : notStarted(task, catalog.failure);
   if (catalog.code !== undefined) return (await heldPairs()).keepingHeldPairs(policy, catalog, search);
   const result = await search();
   const { violations, warnings = [] } = result.tally;
@@ -101,15 +102,15 @@ export async function runPairs(task: BatchTask, registry: Registry, control: Con
   return result;
 }
 
+function notStarted(task: BatchTask, failure: string): BatchResult {
+  const tally = tallyError(task.seeds.first, "SearchNotStarted", failure);
+  const failedSeeds = hasFailed(task, tally, () => false) ? [task.seeds.first] : [];
+  return { tally, busyMs: 0, isComplete: true, failedSeeds };
+}
+
 async function searchPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { job, seeds, slot } = task;
   const catalog = job.trials as TrialCatalog;
-  const { failure } = catalog;
-  if (failure !== undefined) {
-    const tally = tallyError(seeds.first, "SearchNotStarted", failure);
-    const failedSeeds = hasFailed(task, tally, () => false) ? [seeds.first] : [];
-    return { tally, busyMs: 0, isComplete: true, failedSeeds };
-  }
   const isExpected = expectedViolations(registry, task.isStrict);
   const startedMs = performance.now();
   const failedSeeds: number[] = [];
@@ -160,41 +161,10 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
       ? await runPlan(planOf(registry, job, seed, result.suspectTrial)).catch(unlessStopped)
       : null;
     const last = confirmed?.record.pairs?.[0] ?? result;
-    const { races = [], isUntested } = last;
-    // The confirmation run skips the attempts before the failing one, so take the counts from the search if they are larger.
-    const { orderCount: orders, faults = [] } =
-      (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
     if (confirmed && last.isSuspect) confirmedCauses.add(result.cause ?? "");
-    const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
-    // Match by cause, because a search records details only for the first warning of each cause.
-    const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
-    const rows = catalog.scenario === PARTIAL_FAILURES ? faults : races;
+    const { own, orders } = pairTally(registry, catalog, seed, { result, search, confirmed });
     if (confirmed !== undefined) verdicts.set(seed, orders > 0);
-    const counts = {
-      pairs: confirmed === undefined ? 0 : Math.sign(orders),
-      orders,
-      ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
-      watchedMs: last.watchedMs,
-      untestedSeed: confirmed !== undefined && orders === 0 ? seed : undefined,
-      table: mergeRows<(typeof rows)[number]>(confirmed === undefined ? [] : rows),
-    };
-    return {
-      ...(confirmed && isUntested !== true
-        ? tallyTrials(seed, confirmed, violationsOf(registry, confirmed, true))
-        : { ...emptyTally, seedCount: 1 }),
-      ...(catalog.scenario === SCALE_OUT &&
-        isUntested === true && {
-          untested: [{ name: "skipped", seedCount: 1, seed, example: warning ?? REFUSED_ALONE }],
-        }),
-      ...(catalog.pairs[seed - 1]?.pair.isSimultaneous === true &&
-        isUntested === true && {
-          untested: [{ name: "skipped", seedCount: 1, seed, example: NOT_REPEATABLE }],
-        }),
-      ...(warning !== undefined && {
-        warnings: [{ name, shape: [cause ?? warning], seedCount: 1, seed, example: warning, ...story }],
-      }),
-      ...pairCounts(catalog, counts.pairs > 0 ? seed : null, counts),
-    };
+    return own;
   }
 
   /** Returns the next seed to search, after counting any pairs that `--changed` skips. */
@@ -239,4 +209,53 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
     failedSeeds,
     verdicts,
   };
+}
+
+interface PairRuns {
+  readonly result: PairResult;
+  /** The run that gave `result`. Undefined if it was stopped. */
+  readonly search: Outcome | undefined;
+  /** The confirmation run. Null if none was needed, and undefined if it was stopped. */
+  readonly confirmed: Outcome | null | undefined;
+}
+
+function pairTally(
+  registry: Registry,
+  catalog: TrialCatalog,
+  seed: number,
+  { result, search, confirmed }: PairRuns,
+): { own: JobTally; orders: number } {
+  const last = confirmed?.record.pairs?.[0] ?? result;
+  const { races = [], isUntested } = last;
+  // The confirmation run skips the attempts before the failing one, so take the counts from the search if they are larger.
+  const { orderCount: orders, faults = [] } =
+    (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
+  const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
+  // Match by cause, because a search records details only for the first warning of each cause.
+  const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
+  const rows = catalog.scenario === PARTIAL_FAILURES ? faults : races;
+  const counts = {
+    pairs: confirmed === undefined ? 0 : Math.sign(orders),
+    orders,
+    ordersExpected: catalog.pairs[seed - 1]?.orderCount ?? 0,
+    watchedMs: last.watchedMs,
+    untestedSeed: confirmed !== undefined && orders === 0 ? seed : undefined,
+    table: mergeRows<(typeof rows)[number]>(confirmed === undefined ? [] : rows),
+  };
+  const ofScaleOut = catalog.scenario === SCALE_OUT ? (warning ?? REFUSED_ALONE) : undefined;
+  const skipReason = catalog.pairs[seed - 1]?.pair.isSimultaneous === true ? NOT_REPEATABLE : ofScaleOut;
+  const own = {
+    ...(confirmed && isUntested !== true
+      ? tallyTrials(seed, confirmed, violationsOf(registry, confirmed, true))
+      : { ...emptyTally, seedCount: 1 }),
+    ...(isUntested === true &&
+      skipReason !== undefined && {
+        untested: [{ name: "skipped", seedCount: 1, seed, example: skipReason }],
+      }),
+    ...(warning !== undefined && {
+      warnings: [{ name, shape: [cause ?? warning], seedCount: 1, seed, example: warning, ...story }],
+    }),
+    ...pairCounts(catalog, counts.pairs > 0 ? seed : null, counts),
+  };
+  return { own, orders };
 }

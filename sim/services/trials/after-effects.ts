@@ -1,6 +1,5 @@
 /** Learns a request's side effects besides stored state: in-memory state, cached values, and work that runs after the response. */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { isReplayed } from "../workloads/request-source.ts";
 import {
@@ -10,6 +9,7 @@ import {
   type Observation,
   sentCallsIn,
   statusesOf,
+  backendCallsOf,
 } from "./observation.ts";
 import { profileOf } from "./orders.ts";
 import { textOf, Variation } from "./outcome.ts";
@@ -183,11 +183,7 @@ export class AfterEffects {
   }
 
   private callsOf({ operation }: TrialResponse): string {
-    const calls = this.runner.site.calls.all.filter(
-      ({ activity, from, request }) =>
-        activity === operation && from !== CLIENTS && request.isHousekeeping !== true,
-    );
-    return calls
+    return backendCallsOf(this.runner.site.calls.all, operation)
       .flatMap((call) => holdKindOf(call) ?? [])
       .sort()
       .join();

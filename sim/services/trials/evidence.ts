@@ -1,4 +1,4 @@
-/** Collects a trial's calls and changed rows for the run's report page. */
+/** Collects the calls and changed rows of a failed test, for the run's report page. */
 import type { Call } from "../../engine/contract/call.ts";
 import type { Effect } from "../stores/effect.ts";
 import { asSent } from "./aliases.ts";

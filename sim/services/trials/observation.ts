@@ -1,4 +1,4 @@
-/** Types and helpers for the observed results of a trial, which is one test run of a few requests. */
+/** Types and helpers for what is observed in a trial: one test that sends a few requests, and is then rolled back. */
 import type { Data } from "../../engine/contract/history.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
@@ -12,7 +12,7 @@ import type { Aliases } from "./aliases.ts";
 export interface Wait {
   readonly activity: string;
   readonly kind: WaitKind;
-  /** The time since the trial began. */
+  /** The time since the first request of the test was sent. */
   readonly afterMs: number;
 }
 
@@ -43,7 +43,7 @@ export interface TrialResponse {
   readonly body: Data;
   readonly tookMs: number;
   readonly isTimedOut?: boolean;
-  /** Set if the read was not sent, and its response was reused from this earlier trial with the same stored state. */
+  /** Set if the read was not sent, and its response was reused from this earlier run with the same stored state. */
   readonly takenFrom?: Observation;
 }
 
@@ -80,6 +80,13 @@ export const statusText = ({ status }: TrialResponse): string =>
 
 export const sentCallOf = (calls: readonly LiveCall[], operation: string | undefined): LiveCall | undefined =>
   calls.find(({ from, activity }) => from === CLIENTS && activity === operation);
+
+/** Whether a program or a backend made the call, other than as a handshake. */
+export const isBackendCall = ({ from, request }: LiveCall): boolean =>
+  from !== CLIENTS && request.isHousekeeping !== true;
+
+export const backendCallsOf = (calls: readonly LiveCall[], operation: string): LiveCall[] =>
+  calls.filter((call) => call.activity === operation && isBackendCall(call));
 
 /** The calls that clients sent, excluding handshakes. */
 export const sentCallsIn = ({ calls }: Observation): LiveCall[] =>

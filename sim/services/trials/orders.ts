@@ -3,9 +3,15 @@ import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { HoldPoint, Overlap, TrialPair } from "../../campaign/trials/trials.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { patternOf as keyPatternOf } from "../stores/store.ts";
-import { type TrialResponse, holdKindOf, type Observation, type Wait } from "./observation.ts";
+import {
+  type TrialResponse,
+  holdKindOf,
+  type Observation,
+  type Wait,
+  backendCallsOf,
+} from "./observation.ts";
 
-/** The calls and data accesses of a request when it runs first. */
+/** The backend calls and data accesses of a request when no other request precedes or overlaps it. */
 export interface Profile {
   readonly answer: TrialResponse;
   /** The backend calls that the programs make for the request. */
@@ -30,10 +36,14 @@ const ROUND_TRIP_MS = 2.5;
 /** The number of simultaneous requests in a burst. It exceeds the size of typical connection pools. */
 const BURST = 32;
 const BURST_MS_MAX = 15_000;
-/** Longer than the polling interval of most workers. */
+/** How long a call is delayed so that a background worker can overtake it. Most workers poll more often. */
 const DELAY_MS = 1200;
 
 export const patternOf = (name: string): string => name.toLowerCase().replaceAll(/[\w-]*\d[\w-]*/g, "*");
+/** Identifies a call by its kind and its source lines, without its data. */
+export const signatureOf = ({ request, origin }: LiveCall): string =>
+  [patternOf(request.kind), ...origin.stack.map(({ file, line }) => `${file}:${line}`)].join();
+
 export const namesIn = (call: LiveCall, side: "reads" | "writes"): string[] =>
   (call.request.access?.[side] ?? []).map(patternOf);
 
@@ -53,12 +63,8 @@ export function profileOf(
 ): Profile {
   const answer = answers[index] as TrialResponse;
   // Skip WebSocket pushes to clients, which have no response to hold back.
-  const calls = all.filter(
-    ({ activity, from, to, request }) =>
-      activity === answer.operation &&
-      from !== CLIENTS &&
-      !(to === CLIENTS && request.protocol === "websocket") &&
-      request.isHousekeeping !== true,
+  const calls = backendCallsOf(all, answer.operation).filter(
+    ({ to, request }) => !(to === CLIENTS && request.protocol === "websocket"),
   );
   // File waits matter only if the request changes files (a table ending in `/`). Most services use files just for logs and
   // templates.

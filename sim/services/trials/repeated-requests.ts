@@ -3,7 +3,6 @@
  * the last ticket look alike, and only sending them again tells them apart.
  */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import {
   type Repeat,
@@ -13,8 +12,8 @@ import {
 } from "../workloads/request-source.ts";
 import type { AfterEffects } from "./after-effects.ts";
 import { NEAR } from "./find-limits.ts";
-import { type Observation, sentCallsIn, type TrialResponse } from "./observation.ts";
-import { patternOf } from "./orders.ts";
+import { type Observation, sentCallsIn, type TrialResponse, backendCallsOf } from "./observation.ts";
+import { patternOf, signatureOf } from "./orders.ts";
 import { type Candidate, referencesOf, type Surveyed } from "./surveyed.ts";
 import { wordsIn } from "./touched-rows.ts";
 import { storedMovementsIn } from "./trends.ts";
@@ -51,14 +50,7 @@ export function chooseRepeats(
 /** Fingerprints a request series by its statuses, calls and source lines. Data is ignored, so five tickets left equals four. */
 function behaviorOf({ answers, calls, waits = [], effects }: Observation): string {
   function stepsOf({ operation, status, isAccepted }: TrialResponse): string {
-    const made = calls
-      .filter(
-        ({ activity, from, request }) =>
-          activity === operation && from !== CLIENTS && request.isHousekeeping !== true,
-      )
-      .map(({ request, origin }) =>
-        [patternOf(request.kind), ...origin.stack.map(({ file, line }) => `${file}:${line}`)].join(),
-      );
+    const made = backendCallsOf(calls, operation).map(signatureOf);
     const awaited = waits.flatMap(({ activity, kind }) => (activity === operation ? patternOf(kind) : []));
     return JSON.stringify([status, isAccepted, [...new Set([...made, ...awaited])].sort()]);
   }

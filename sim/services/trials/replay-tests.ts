@@ -1,5 +1,4 @@
 /** Replays each request of a test suite in its recorded state, without restarts, and compares the response with the test's. */
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { hashOf } from "../../engine/files/disk-cache.ts";
 import {
   chooseReplays,
@@ -10,8 +9,8 @@ import {
 import type { TestRequest } from "../workloads/recorded-tests/suite.ts";
 import { LOAD_STATE } from "../workloads/request-source.ts";
 import { planned } from "./listed-pair.ts";
-import type { TrialResponse, Observation } from "./observation.ts";
-import { patternOf } from "./orders.ts";
+import { type TrialResponse, type Observation, isBackendCall } from "./observation.ts";
+import { signatureOf } from "./orders.ts";
 import { alone } from "./send-in-order.ts";
 import { StateError, type TrialRunner } from "./trial-runner.ts";
 
@@ -32,11 +31,7 @@ function judged(request: TestRequest, { answers, calls, effects, crash }: Observ
         " ",
       ),
     };
-  const made = calls
-    .filter((call) => call.from !== CLIENTS && call.request.isHousekeeping !== true)
-    .map((call) =>
-      [patternOf(call.request.kind), ...call.origin.stack.map(({ file, line }) => `${file}:${line}`)].join(),
-    );
+  const made = calls.filter(isBackendCall).map(signatureOf);
   // Also include the changed tables, since SQLite and file accesses do not appear as calls.
   const changed = effects.map(({ table, count }) => `${table} ${Math.sign(count)}`);
   const steps = [...new Set([...made, ...changed])].sort();

@@ -13,10 +13,16 @@ import {
 } from "../../campaign/trials/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import { excerptAt } from "../calls/source-secrets.ts";
-import { type TrialFinding, type TriedPair, withoutAccepted, type PairResult } from "./results.ts";
+import {
+  type TrialFinding,
+  type TriedPair,
+  withoutAccepted,
+  type PairResult,
+  type TryPair,
+} from "./results.ts";
 import type { TrialContext, Wording } from "./trial-context.ts";
 import { type FaultSettings, searchFaults } from "./faults/try-faults.ts";
-import { START, watchFirstStart } from "./faults/replicas.ts";
+import { watchFirstStart } from "./faults/replicas.ts";
 import { searchKills } from "./jobs/try-kill.ts";
 import { tryOverlap } from "./jobs/try-overlap.ts";
 import { learnBookkeeping } from "./left-out.ts";
@@ -27,6 +33,7 @@ import { tryPair } from "./races/try-pair.ts";
 import { JOBS } from "./scale-out/sequences.ts";
 import { isSamePair, SETTINGS_FIELD, stateFilter, trialName, type TrialSettings } from "./settings.ts";
 import type { Site } from "./site.ts";
+import { triesFirstStart } from "./trial-plan.ts";
 
 export interface TrialReport {
   readonly pairs: readonly PairResult[];
@@ -40,7 +47,6 @@ export async function runTrials(
   wording: Wording,
   afterPair?: Extras["afterPair"],
 ): Promise<TrialReport> {
-  const { partialFailures = {}, checks: levels = {} } = settings;
   const trials = plan.trials as Trials;
   const scenario = scenarioOfTrials(plan);
   const requests = new Map(plan.operations.map((operation) => [operation.id, operation]));
@@ -49,19 +55,8 @@ export async function runTrials(
     if (request === undefined) throw new RangeError(`trials: the plan has no operation "${id}"`);
     return request;
   }
-  const { fault } = trials.pairs[0] ?? {};
-  const { checks, warning: warningName, unconfirmed } = TRIAL_SCENARIOS[scenario];
   const { accept = [], ignore = [] } = settings[SETTINGS_FIELD[scenario]] ?? {};
-  const started = fault?.kind === START ? watchFirstStart(site, trials.isSearch !== true) : undefined;
-  const runner = await TrialRunner.open(site, trials.readyMs);
-  started?.();
-  for (const [f, status] of Object.entries(trials.refusals ?? {})) runner.requester.refusals.set(f, status);
-  runner.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
-  runner.recording = trials.recording;
-  runner.keepsSetup = trials.keepsSetup === true;
-  for (const request of trials.setup.map(requestOf)) await runner.keep(request);
-  await runner.idle(runner.setupSettleMs);
-
+  const runner = await runnerAfterSetup(site, trials, requestOf);
   const { isIgnored, isState } = stateFilter([...trials.ignoredTables, ...ignore]);
   const bookkeeping =
     trials.bookkeeping ?? (await learnBookkeeping(runner, trials.pairs, requestOf, isState));
@@ -75,20 +70,11 @@ export async function runTrials(
     isStoredRead: ({ f }) => trials.storedReads?.includes(f) === true,
     isUndescribed: (cause) => !described.has(cause),
   };
-  const controls: SharedControls = new Map();
-  const scaleOut =
+  const tryOne =
     scenario === SCALE_OUT
       ? (await import("./scale-out/search.ts")).searchScaleOut(context, trials, settings.scaleOut)
-      : undefined;
-  const ofFaults: FaultSettings = { ...partialFailures, isOff: (check) => levels[check] === "off" };
-  const [faults, kills] = [searchFaults(context, ofFaults), searchKills(context, ofFaults)];
-  function tryOne(pair: TrialPair, confirms: boolean): Promise<TriedPair> {
-    if (scaleOut) return scaleOut(pair, confirms);
-    const { job } = pair;
-    if (pair.fault === undefined)
-      return job ? tryOverlap(context, pair, job) : tryPair(context, controls, pair, confirms);
-    return job && "at" in pair.fault ? kills(pair, job, pair.fault.at) : faults(pair, confirms);
-  }
+      : searchRacesAndFaults(context, settings);
+  const { checks, warning: warningName, unconfirmed } = TRIAL_SCENARIOS[scenario];
   const pairs: PairResult[] = [];
   const found: TrialFinding[] = [];
   for (const pair of trials.pairs) {
@@ -122,14 +108,7 @@ export async function runTrials(
       report({ ...finding, invariant: warningName, summary: warning ?? finding.summary, cause });
     }
     if (afterPair?.(pairs.at(-1) as PairResult) === false) break;
-    if (result.isUntested === true && confirms) {
-      const why =
-        pair.fault === undefined
-          ? `one after the other, the requests of ${name} are refused, or do not repeat their answers`
-          : `${name} is refused, does not repeat its effects, or makes no call that a fault could hit`;
-      const summary = `Nothing was tested: ${why}. If the API has changed, search again and save the new plan.`;
-      found.push({ invariant: checks[0], summary, notes: [], operations: [] });
-    }
+    if (result.isUntested === true && confirms) found.push(untestedFinding(pair, name, checks[0]));
     if (!isReported || !confirms) continue;
     const { evidence, ...finding } = suspect.describe();
     if (evidence !== undefined) pairs.push({ ...(pairs.pop() as PairResult), evidence });
@@ -144,24 +123,62 @@ export async function runTrials(
       report({ ...each, notes, route: name, ...(pair.suspect && { suspect: pair.suspect }) });
     }
   }
+  return { pairs, findings: (history) => found.map((each) => violationOf(each, history, context)) };
+}
+
+/** Waits until the system is up, and sends the plan's setup requests. */
+async function runnerAfterSetup(
+  site: Site,
+  trials: Trials,
+  requestOf: TrialContext["requestOf"],
+): Promise<TrialRunner> {
+  const started = triesFirstStart(trials.pairs) ? watchFirstStart(site, trials.isSearch !== true) : undefined;
+  const runner = await TrialRunner.open(site, trials.readyMs);
+  started?.();
+  for (const [f, status] of Object.entries(trials.refusals ?? {})) runner.requester.refusals.set(f, status);
+  runner.setupSettleMs = Math.max(0, ...trials.pairs.map(({ settleMs }) => settleMs));
+  runner.recording = trials.recording;
+  runner.keepsSetup = trials.keepsSetup === true;
+  for (const request of trials.setup.map(requestOf)) await runner.keep(request);
+  await runner.idle(runner.setupSettleMs);
+  return runner;
+}
+
+function searchRacesAndFaults(
+  context: TrialContext,
+  { partialFailures, checks = {} }: TrialSettings,
+): TryPair {
+  const controls: SharedControls = new Map();
+  const ofFaults: FaultSettings = { ...partialFailures, isOff: (check) => checks[check] === "off" };
+  const [faults, kills] = [searchFaults(context, ofFaults), searchKills(context, ofFaults)];
+  return (pair, confirms) => {
+    const { job } = pair;
+    if (pair.fault === undefined)
+      return job ? tryOverlap(context, pair, job) : tryPair(context, controls, pair, confirms);
+    return job && "at" in pair.fault ? kills(pair, job, pair.fault.at) : faults(pair, confirms);
+  };
+}
+
+function untestedFinding({ fault }: TrialPair, name: string, invariant: string): TrialFinding {
+  const why =
+    fault === undefined
+      ? `one after the other, the requests of ${name} are refused, or do not repeat their answers`
+      : `${name} is refused, does not repeat its effects, or makes no call that a fault could hit`;
+  const summary = `Nothing was tested: ${why}. If the API has changed, search again and save the new plan.`;
+  return { invariant, summary, notes: [], operations: [] };
+}
+
+function violationOf(finding: TrialFinding, history: History, { runner, secrets }: TrialContext): Violation {
+  const code = finding.source && excerptAt(finding.source, (data) => secrets.hideIn(data));
+  const operations = history.filter(({ id }) => finding.operations.includes(id));
+  const endings = finding.damage === "crash" ? runner.site.endings() : [];
+  const ending = endings.findLast(({ lastWords }) => lastWords !== "" && finding.summary.endsWith(lastWords));
   return {
-    pairs,
-    findings: (history) =>
-      found.map((each) => {
-        const code = each.source && excerptAt(each.source, (data) => wording.secrets.hideIn(data));
-        const operations = history.filter(({ id }) => each.operations.includes(id));
-        const ending = site
-          .endings()
-          .findLast(({ lastWords }) => lastWords !== "" && each.summary.endsWith(lastWords));
-        const error = each.damage === "crash" ? ending?.lastWords : undefined;
-        return {
-          ...each,
-          ...(code && { code }),
-          ...(error !== undefined && { error }),
-          key: null,
-          operations,
-        };
-      }),
+    ...finding,
+    ...(code && { code }),
+    ...(ending && { error: ending.lastWords }),
+    key: null,
+    operations,
   };
 }
 
@@ -171,7 +188,8 @@ function raceCounts(
   isAccepted: boolean,
 ): RaceCount[] {
   const sound = orderCount === 0 ? "untested" : "held";
-  const end = suspect === null ? sound : isAccepted || suspect.warning !== undefined ? "warned" : "failed";
+  const unsound = isAccepted || suspect?.warning !== undefined ? "warned" : "failed";
+  const end = suspect === null ? sound : unsound;
   return [...new Set(requests)].map((request) => ({
     request,
     held: 0,

@@ -100,7 +100,7 @@ export function isSamePair(a: string, b: string): boolean {
   return plain(a) === plain(b);
 }
 
-/** The machine file's name for a trial that tests startup or a job rather than a request. Undefined for other trials. */
+/** The machine file's name for a test of startup or of a job. Undefined for a test of requests. */
 export function ownNameOf({ fault, job, sequence }: TrialPair): string | undefined {
   if (sequence?.kind === "jobs") return sequence.kind;
   if (fault?.kind === "away") return `start without ${fault.store}`;

@@ -23,7 +23,7 @@ export interface RecordedTests {
 
 export type Size = "one" | "all";
 
-/** The interface through which trials control and observe the simulated system. */
+/** The interface through which the searches control and observe the simulated system. */
 export interface Site {
   readonly driver: Driver;
   readonly calls: CallTap;

@@ -1,9 +1,8 @@
 /** Finds the numbers that each repeat of a request reads and changes by the same step, and predicts when they reach a limit. */
-import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../calls/live-call.ts";
 import { isDistinctive } from "./aliases.ts";
 import { numberOf, numbersIn, roundedAmount, stepOf } from "./amounts.ts";
-import { answersOf, type Observation } from "./observation.ts";
+import { answersOf, type Observation, backendCallsOf } from "./observation.ts";
 import { touches } from "./orders.ts";
 import { isTime, valuesIn } from "./outcome.ts";
 import { changesIn, type RowUpdate } from "./updates.ts";
@@ -95,12 +94,7 @@ export function trendsIn(
   series: Observation,
   isIgnored: (name: string) => boolean,
 ): Trend[] {
-  const repeats = answersOf(series).map(({ operation }) =>
-    series.calls.filter(
-      ({ activity, from, request }) =>
-        activity === operation && from !== CLIENTS && request.isHousekeeping !== true,
-    ),
-  );
+  const repeats = answersOf(series).map(({ operation }) => backendCallsOf(series.calls, operation));
   const tables = [...new Set(series.effects.map(({ table }) => table))].filter((table) => !isIgnored(table));
   const totals = storedMovementsIn(series);
   const stored = storedMovementsIn(once).filter(({ id, step }) =>

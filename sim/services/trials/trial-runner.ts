@@ -15,7 +15,7 @@ import { typeErrorsIn } from "./type-errors.ts";
 import { isReplayed, LOAD_STATE, LOG_IN } from "../workloads/request-source.ts";
 import { trialClock } from "./trial-clock.ts";
 
-/** Thrown if the system fails to start or restart, so that trials cannot continue. */
+/** Thrown if the system fails to start or restart, so that the search cannot continue. */
 export class NotReadyError extends Error {
   override readonly name = "NotReadyError";
 }
@@ -48,7 +48,7 @@ export class TrialRunner {
   keepsSetup = false;
   /** Set only if the requests come from a recorded session. */
   recording: Trials["recording"];
-  /** True while no trial can have left state in memory since the latest start. */
+  /** True if nothing has been tested since the latest start, so that the programs' memory is as the setup left it. */
   isFresh = true;
   readonly site: Site;
   readonly effects: SystemEffects;
@@ -132,12 +132,12 @@ export class TrialRunner {
     return result;
   }
 
-  /** Schedules a full reset before the next trial: the stores, the programs and the setup. */
+  /** Schedules a full reset before the next test: of the stores, the programs and the setup. */
   requireRestart(): void {
     this.needsRestart = true;
   }
 
-  /** Schedules a restart of the programs before the next trial, because their memory no longer matches the stored state. */
+  /** Schedules a restart of the programs before the next test, because their memory no longer matches the stored state. */
   requireEmptyMemory(): void {
     this.needsEmptyMemory = true;
   }
@@ -150,7 +150,7 @@ export class TrialRunner {
     if (!this.isFresh) this.requireRestart();
   }
 
-  /** Equal for trials that begin with the same rows. Resending a `before` request creates new row ids, and so a new state id. */
+  /** Equal for tests that begin with the same rows. Resending a `before` request creates new row ids, and so a new state id. */
   get stateId(): number {
     return this.stateIds.at(-1) ?? 0;
   }
@@ -165,7 +165,7 @@ export class TrialRunner {
     return (await this.effects.take()).every(({ isTemporary }) => isTemporary);
   }
 
-  /** Brings the system to the state after the setup and these requests. Each trial then rolls back to this state. */
+  /** Brings the system to the state after the setup and these requests. Each test then rolls back to this state. */
   async enter(before: readonly PlanOperation[]): Promise<void> {
     const sent = await this.moveTo(before);
     if (sent === null) return;
@@ -178,7 +178,7 @@ export class TrialRunner {
     if (before.some(({ f }) => f !== LOAD_STATE)) await this.settle(this.setupSettleMs);
   }
 
-  /** Sends a recorded request for the first time, `waitMs` after `before`. Call `enter` before the next trial. */
+  /** Sends a recorded request for the first time, `waitMs` after `before`. Call `enter` before the next test. */
   async replay(before: readonly PlanOperation[], request: PlanOperation, waitMs: number): Promise<Entry> {
     await this.moveTo(before);
     if (waitMs > 0) await this.settle(waitMs);
@@ -296,7 +296,10 @@ export class TrialRunner {
     await this.enter(before);
   }
 
-  /** Like `enter`, for trials that restart. If the setup is reused, clears what it has cached, so that all trials begin alike. */
+  /**
+   * Like `enter`, for tests that restart the programs. If the setup is reused, empties their memory, so that all such tests begin
+   * alike.
+   */
   async enterAfterRestart(before: readonly PlanOperation[]): Promise<void> {
     await this.enter(before);
     if (!this.keepsSetup || !this.remembersSetup) return;
@@ -304,7 +307,10 @@ export class TrialRunner {
     await this.enter(before);
   }
 
-  /** Runs a trial and rolls it back. A trial that hits a rate limit is repeated once the limit has passed. */
+  /**
+   * Sends the requests and reads of one test, and rolls them back. A test that hits a rate limit is repeated once the limit has
+   * passed.
+   */
   async observe(trial: Trial): Promise<Observation> {
     const wasFresh = this.isFresh;
     const seen = await this.observeOnce(trial);

@@ -1,10 +1,9 @@
 /** Logs the fault-free requests that were sent to list the request pairs, and replays some later to see if the results still match. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, countEach } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
-import type { Observation } from "../../trials/observation.ts";
+import { type Observation, isBackendCall } from "../../trials/observation.ts";
 import { patternOf } from "../../trials/orders.ts";
 import type { Trial } from "../../trials/send-in-order.ts";
 import type { TrialRunner } from "../../trials/trial-runner.ts";
@@ -86,10 +85,8 @@ const waitsIn = ({ waits = [] }: Observation): string[] => waits.map(({ kind }) 
 
 /** Whether any kind of wait occurs more often than in the log. Fewer waits are ignored, since they cannot add a request pair. */
 function waitsMore(seen: Observation, { waits }: LoggedTrial): boolean {
-  const before = groupBy(waits, (kind) => kind);
-  return [...groupBy(waitsIn(seen), (kind) => kind)].some(
-    ([kind, now]) => now.length > (before.get(kind)?.length ?? 0),
-  );
+  const before = countEach(waits);
+  return [...countEach(waitsIn(seen))].some(([kind, count]) => count > (before.get(kind) ?? 0));
 }
 
 /** Repeats of a background call are counted only up to this limit, because the number of polls and heartbeats varies. */
@@ -100,7 +97,7 @@ function shownBy({ requests, settleMs }: Trial, seen: Observation, all: readonly
   const { answers, reads, calls, effects, crash } = seen;
   const kindsOf = (some: readonly LiveCall[]): string[] =>
     some
-      .filter(({ from, request }) => from !== CLIENTS && request.isHousekeeping !== true)
+      .filter(isBackendCall)
       .map(({ request: { kind, access }, transaction, answer }) =>
         patternOf(JSON.stringify([kind, access, transaction !== null, answer?.isError])),
       )

@@ -51,13 +51,34 @@ interface Compared {
   readonly start: number;
 }
 
+const isNamed = (node: Node | null | undefined, name: string): boolean =>
+  node?.type === "Identifier" && node.name === name;
+
+function nodesOf(source: OwnSource): { node: Node; source: OwnSource }[] {
+  const all: { node: Node; source: OwnSource }[] = [];
+  walk(source.program, (node) => all.push({ node, source }));
+  return all;
+}
+
+/** Finds the innermost of `functions` around `use` that has a parameter called `name`. */
+function ownerOf(use: Node, name: string, functions: readonly { node: Node }[] = []) {
+  return functions
+    .flatMap(({ node }) =>
+      "params" in node && node.start <= use.start && use.end <= node.end
+        ? (node.params as readonly Node[]).map((parameter, index) => ({ node, parameter, index }))
+        : [],
+    )
+    .findLast(
+      ({ parameter }) =>
+        isNamed(parameter, name) ||
+        (parameter.type === "ObjectPattern" &&
+          parameter.properties.some((each) => isNamed(each.value, name))),
+    );
+}
+
 /** Finds the strings that the code compares with an operation's name field `f`, even via constants or helper arguments. */
 function comparedNames(sources: readonly OwnSource[]): Compared[] {
-  const nodes = sources.flatMap((source) => {
-    const all: { node: Node; source: OwnSource }[] = [];
-    walk(source.program, (node) => all.push({ node, source }));
-    return all;
-  });
+  const nodes = sources.flatMap(nodesOf);
   const functions = groupBy(
     nodes.filter(({ node }) => "params" in node),
     ({ source }) => source.path,
@@ -72,24 +93,6 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
   );
   const found: Compared[] = [];
   const followed = new Set<Node>();
-  const isNamed = (node: Node | null | undefined, name: string): boolean =>
-    node?.type === "Identifier" && node.name === name;
-
-  /** Finds the innermost function around `use` that has a parameter called `name`. */
-  function ownerOf(use: Node, name: string, source: OwnSource) {
-    return (functions.get(source.path) ?? [])
-      .flatMap(({ node }) =>
-        "params" in node && node.start <= use.start && use.end <= node.end
-          ? (node.params as readonly Node[]).map((parameter, index) => ({ node, parameter, index }))
-          : [],
-      )
-      .findLast(
-        ({ parameter }) =>
-          isNamed(parameter, name) ||
-          (parameter.type === "ObjectPattern" &&
-            parameter.properties.some((each) => isNamed(each.value, name))),
-      );
-  }
 
   /** Returns the declaration of the variable with this name, if there is exactly one. */
   function constantOf(name: string) {
@@ -102,7 +105,7 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
       return isField(node.expression, source);
     if (node.type === "MemberExpression") return !node.computed && isNamed(node.property, "f");
     if (node.type !== "Identifier") return false;
-    const parameter = ownerOf(node, node.name, source)?.parameter;
+    const parameter = ownerOf(node, node.name, functions.get(source.path))?.parameter;
     if (parameter?.type === "ObjectPattern")
       return parameter.properties.some(
         (each) => "key" in each && isNamed(each.key, "f") && isNamed(each.value, node.name),
@@ -126,7 +129,7 @@ function comparedNames(sources: readonly OwnSource[]): Compared[] {
       follow(node.arguments[0], test, source);
     else if (node.type === "TSAsExpression") follow(node.expression, test, source);
     if (node.type !== "Identifier") return;
-    const owner = ownerOf(node, node.name, source);
+    const owner = ownerOf(node, node.name, functions.get(source.path));
     if (owner === undefined) {
       const constant = constantOf(node.name);
       if (constant !== undefined) follow(constant.node, test, constant.source);

@@ -12,7 +12,7 @@ import { type StuckValue, stuckValuesIn } from "./stuck-values.ts";
 export interface Controls {
   readonly all: Outcome;
   readonly none: Outcome;
-  /** A run without the request that waited as long as `all`. Differs from `none` for a retry, which has had less time to settle. */
+  /** A run without the request that waited as long as `all`. It differs from `none` only when a retry is judged, which waits less. */
   readonly beside: Outcome;
   /** The state after each backend call of the fault-free request. */
   readonly steps: readonly Outcome[];
@@ -57,7 +57,7 @@ export interface Judging {
   readonly isCritical: (table: string) => boolean;
   /** Whether a call failed or a process ended. Only then may a service record a failure or compensate for one. */
   readonly hasFault: boolean;
-  /** Set if the control run may itself lose work, so it cannot show which tables belong to the request. */
+  /** Set if even the run without a fault may lose work, so that it cannot show which tables the request writes. */
   readonly isControlInDoubt?: boolean;
 }
 
@@ -115,8 +115,8 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   );
   const notes = new Set<string>();
   /**
-   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if it belongs to a setup
-   * job, which the fault may also have hit.
+   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if it belongs to a
+   * background job from before the request, which the fault may also have hit.
    */
   function withoutNotes(row: Left): Left[] {
     for (const other of [...whole, ...none.rows]) {

@@ -1,6 +1,5 @@
 /** Builds the report of a partial failure: the request, the call and its source line, the rows left behind, and the usual fixes. */
 import type { Call } from "../../../engine/contract/call.ts";
-import type { Damage } from "../../../campaign/trials/trials.ts";
 import { finishCalls, type LiveCall } from "../../calls/live-call.ts";
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";
 import type { TrialContext, Wording } from "../trial-context.ts";
@@ -10,45 +9,13 @@ import { stepLines } from "../steps.ts";
 import { PROVIDER_REPAIR, repairOf } from "./advice.ts";
 import { causeOf, routeCauseOf } from "./cause.ts";
 import { damageOf } from "./harm.ts";
-import type { Fault } from "./points.ts";
+import { FAULTS } from "./points.ts";
 import { firstAnswerOf } from "./attempt.ts";
 import { impactOf } from "./impact.ts";
 import { blamedLine, chosenCalls } from "./story.ts";
 import { jobSummary, requestSummary } from "./summary.ts";
-import { checkOf, kindOf, type Suspect, type Verdict } from "./verdict.ts";
-
-/** The label printed next to the call that the fault hit. */
-const MARKS: Readonly<Record<Fault, string>> = {
-  error: "fails",
-  deadlock: "fails",
-  "lost-request": "lost",
-  "lost-answer": "answer lost",
-  slow: "slow",
-  "slow-worker": "slow",
-  "slow-commit": "slow",
-  kill: "then killed",
-  "kill-before": "killed before",
-  sigterm: "SIGTERM",
-  "webhook-twice": "twice",
-  "webhook-late": "late",
-};
-
-const DAMAGES: Readonly<Record<Verdict["kind"], Damage>> = {
-  crash: "crash",
-  hang: "outage",
-  unreadable: "outage",
-  stale: "stale read",
-  unseen: "stale read",
-  "early-job": "lost data",
-  lost: "lost data",
-  incomplete: "lost data",
-  unfinished: "lost data",
-  twice: "duplicate effect",
-  stuck: "outage",
-  "half-done": "inconsistent data",
-  repaired: "inconsistent data",
-  "wrong-order": "lost data",
-};
+import { checkOf, kindOf, type Suspect } from "./verdict.ts";
+import { DAMAGES } from "./rules.ts";
 
 function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wording: Wording) {
   const { verdict } = suspect;
@@ -96,13 +63,13 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
   const shown = chosenCalls(calls, target, suspect);
   const name = wording.labelOf(firstAnswerOf(attempt).request.f);
   const isOutside = verdict.kind === "half-done" && verdict.stage.diff.rows.some((row) => row.isOutside);
-  const mark = fault === null ? "" : MARKS[fault];
-  const markOf = (call: Call): string =>
-    call === target
-      ? mark
-      : answers.slice(1).some(({ operation }) => operation === call.activity)
-        ? "again"
-        : "";
+
+  const isOfRetry = (call: Call): boolean =>
+    answers.slice(1).some(({ operation }) => operation === call.activity);
+  function markOf(call: Call): string {
+    if (call === target) return fault === null ? "" : FAULTS[fault].mark;
+    return isOfRetry(call) ? "again" : "";
+  }
   const isDamaged = (table: string): boolean => verdict.stage.diff.rows.some((row) => row.table === table);
   return trialFinding({
     ...sharedParts(suspect, name, calls, wording),
@@ -126,7 +93,7 @@ export function jobFindingOf(suspect: Suspect, name: string, context: TrialConte
   );
   const target = calls.find(({ sentAt }) => sentAt.order === hit.sentAt.order) as Call;
   const shown = chosenCalls(calls, target, suspect);
-  const markOf = (call: Call): string => (call === target ? MARKS.kill : "");
+  const markOf = (call: Call): string => (call === target ? FAULTS.kill.mark : "");
   return trialFinding({
     ...sharedParts(suspect, name, calls, context),
     evidence: evidenceOf(seen, (table) => !context.isIgnored(table), shown, markOf),

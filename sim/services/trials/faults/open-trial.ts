@@ -1,4 +1,7 @@
-/** A test run that the caller drives step by step, by sending, waiting and observing. Its effects are undone at the end. */
+/**
+ * One test run (a trial) that the caller drives step by step, by sending, waiting and observing. Its effects are undone at the
+ * end.
+ */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint } from "../../../campaign/trials/trials.ts";
@@ -11,10 +14,10 @@ import { type TrialResponse, hasHung, inSequence, type Observation } from "../ob
 import { arm } from "./arm.ts";
 import { type Fault, isOfJournal, isWrite, writesTo } from "./points.ts";
 
-/** A reference id for the trial's latest accepted request, so that a read can fetch the resource that it created. */
+/** The id by which a read refers to the latest accepted request, so that it can fetch the resource that the request created. */
 export const LATEST = "trial";
 
-/** Rewrites a read's input to refer to the resource that the trial creates, instead of the one from setup request `id`. */
+/** Rewrites a read's input to refer to the resource that the tested request creates, instead of the one that request `id` created. */
 export const aimedAtLatest = ({ input }: PlanOperation, id: string): Data =>
   JSON.parse(JSON.stringify(input).replaceAll(`{{${id}/`, `{{${LATEST}/`)) as Data;
 
@@ -32,7 +35,7 @@ export class OpenTrial {
   private readonly stopListening: () => void;
   private hasEnded = false;
 
-  /** Call `runner.enter` first. */
+  /** Call `runner.enter` first, to bring the system to the state in which the run begins. */
   constructor(runner: TrialRunner) {
     this.runner = runner;
     runner.isFresh = false;
@@ -129,7 +132,7 @@ export class OpenTrial {
     return this.runner.requester.outputs.has(LATEST) || !referencesIn(input).includes(LATEST);
   }
 
-  /** Sends the reads, and returns everything observed since the trial began. */
+  /** Sends the reads, and returns the responses, calls and stored changes since this object was created. */
   async look(reads: readonly PlanOperation[]): Promise<Observation> {
     const { runner, answers, crash } = this;
     const calls = runner.requester.callsSince(this.fromUs);
@@ -182,7 +185,7 @@ export class OpenTrial {
   }
 }
 
-/** Runs `work` in a new trial, and then undoes its effects. Call `runner.enter` first. */
+/** Lets `work` send requests and observe them, and then undoes their effects. Call `runner.enter` first. */
 export async function inTrial<T>(runner: TrialRunner, work: (trial: OpenTrial) => Promise<T>): Promise<T> {
   const trial = new OpenTrial(runner);
   const result = await work(trial);

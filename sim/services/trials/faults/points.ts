@@ -15,24 +15,32 @@ interface FaultKind {
   readonly effect: FaultEffect;
   readonly hitsAnswer: boolean;
   readonly lastsMs: number;
+  /** The label printed next to the call that the fault hit. */
+  readonly mark: string;
 }
 
 export const FAULTS = {
-  error: { column: "error", effect: "fail", hitsAnswer: false, lastsMs: 0 },
-  deadlock: { column: "error", effect: "deadlock", hitsAnswer: false, lastsMs: 0 },
-  "lost-request": { column: "reset", effect: "lose", hitsAnswer: false, lastsMs: 0 },
-  "lost-answer": { column: "reset", effect: "lose", hitsAnswer: true, lastsMs: 0 },
+  error: { column: "error", effect: "fail", hitsAnswer: false, lastsMs: 0, mark: "fails" },
+  deadlock: { column: "error", effect: "deadlock", hitsAnswer: false, lastsMs: 0, mark: "fails" },
+  "lost-request": { column: "reset", effect: "lose", hitsAnswer: false, lastsMs: 0, mark: "lost" },
+  "lost-answer": { column: "reset", effect: "lose", hitsAnswer: true, lastsMs: 0, mark: "answer lost" },
   /** Longer than the usual timeouts, and short enough for the client to wait. */
-  slow: { column: "slow", effect: "delay", hitsAnswer: true, lastsMs: 12_000 },
-  "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
-  "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200 },
-  kill: { column: "kill", effect: "crash", hitsAnswer: true, lastsMs: 100 },
+  slow: { column: "slow", effect: "delay", hitsAnswer: true, lastsMs: 12_000, mark: "slow" },
+  "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200, mark: "slow" },
+  "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200, mark: "slow" },
+  kill: { column: "kill", effect: "crash", hitsAnswer: true, lastsMs: 100, mark: "then killed" },
   /** A disk write has no response to intercept, so a kill after it is injected just before the next call. */
-  "kill-before": { column: "kill", effect: "crash", hitsAnswer: false, lastsMs: 100 },
+  "kill-before": { column: "kill", effect: "crash", hitsAnswer: false, lastsMs: 100, mark: "killed before" },
   /** Docker sends SIGKILL 10 s after SIGTERM. */
-  sigterm: { column: "SIGTERM", effect: "terminate", hitsAnswer: true, lastsMs: 10_000 },
-  "webhook-twice": { column: "redelivery", effect: "repeat", hitsAnswer: false, lastsMs: 3000 },
-  "webhook-late": { column: "redelivery", effect: "delay", hitsAnswer: false, lastsMs: 4000 },
+  sigterm: { column: "SIGTERM", effect: "terminate", hitsAnswer: true, lastsMs: 10_000, mark: "SIGTERM" },
+  "webhook-twice": {
+    column: "redelivery",
+    effect: "repeat",
+    hitsAnswer: false,
+    lastsMs: 3000,
+    mark: "twice",
+  },
+  "webhook-late": { column: "redelivery", effect: "delay", hitsAnswer: false, lastsMs: 4000, mark: "late" },
 } as const satisfies Record<string, FaultKind>;
 
 export type Fault = keyof typeof FAULTS;
@@ -120,6 +128,40 @@ export function nameOf(
   return isEdge(call) ? null : `${other} ${request.kind}`.slice(0, NAME_LENGTH_MAX);
 }
 
+/**
+ * Whether the call accesses a table that the request writes in a transaction, and could run before the commit: it did so in
+ * this run, or another machine was notified before the commit. Polls are excluded, since their timing is coincidental.
+ */
+function mayBeEarly(call: LiveCall, calls: readonly LiveCall[], operation: string): boolean {
+  const { reads = [], writes = [] } = call.request.access ?? {};
+  function isUncommitted(write: LiveCall): boolean {
+    const isOwn =
+      write.activity === operation && write.transaction !== null && write.transaction !== call.transaction;
+    if (!isOwn || write.sentAt.order > call.sentAt.order) return false;
+    if (![...reads, ...writes].some((table) => writesTo(write.request, table))) return false;
+    const commit = calls.find((end) => end.transaction === write.transaction && isCommit(end.request));
+    const isHandover = (each: LiveCall): boolean =>
+      each.activity === operation &&
+      each.to !== write.to &&
+      isWrite(each) &&
+      !isBlocking(each) &&
+      each.sentAt.order > write.sentAt.order &&
+      each.sentAt.order < Math.min(call.sentAt.order, commit?.sentAt.order ?? 0);
+    return (commit?.answeredAt?.order ?? 0) > (call.answeredAt?.order ?? Infinity) || calls.some(isHandover);
+  }
+  return (
+    calls.some(isUncommitted) &&
+    calls.filter(({ request }) => request.kind === call.request.kind).length === 1
+  );
+}
+
+function repeatsMaxOf(call: LiveCall): number {
+  if (isOnDisk(call)) return DISK_REPEATS_MAX;
+  return isWrite(call) ? REPEATS_MAX : 1;
+}
+
+const isRename = ({ request }: LiveCall): boolean => request.kind.startsWith("rename in ");
+
 /** @param seen a run of the request alone, including all background calls made meanwhile */
 export function pointsOf(
   site: Site,
@@ -132,35 +174,7 @@ export function pointsOf(
   const response = sentCallOf(calls, operation);
   const answeredAt = response?.answeredAt ?? { order: Infinity, timeUs: Infinity };
   const tables = effects.map(({ table }) => table).filter((table) => !isIgnored(table));
-  /**
-   * Whether the call accesses a table that the request writes in a transaction, and could run before the commit: it did so in
-   * this run, or another machine was notified before the commit. Polls are excluded, since their timing is coincidental.
-   */
-  function mayBeEarly(call: LiveCall): boolean {
-    const { reads = [], writes = [] } = call.request.access ?? {};
-    function isUncommitted(write: LiveCall): boolean {
-      const isOwn =
-        write.activity === operation && write.transaction !== null && write.transaction !== call.transaction;
-      if (!isOwn || write.sentAt.order > call.sentAt.order) return false;
-      if (![...reads, ...writes].some((table) => writesTo(write.request, table))) return false;
-      const commit = calls.find((end) => end.transaction === write.transaction && isCommit(end.request));
-      const isHandover = (each: LiveCall): boolean =>
-        each.activity === operation &&
-        each.to !== write.to &&
-        isWrite(each) &&
-        !isBlocking(each) &&
-        each.sentAt.order > write.sentAt.order &&
-        each.sentAt.order < Math.min(call.sentAt.order, commit?.sentAt.order ?? 0);
-      return (
-        (commit?.answeredAt?.order ?? 0) > (call.answeredAt?.order ?? Infinity) || calls.some(isHandover)
-      );
-    }
-    return (
-      calls.some(isUncommitted) &&
-      calls.filter(({ request }) => request.kind === call.request.kind).length === 1
-    );
-  }
-  const early = calls.find(mayBeEarly);
+  const early = calls.find((call) => mayBeEarly(call, calls, operation));
   const isLate = (call: LiveCall): boolean =>
     call === early || call.activity !== operation || call.sentAt.order > answeredAt.order;
   const polls = new Set(
@@ -179,7 +193,6 @@ export function pointsOf(
         (table.endsWith("/") ? isWritten(row["path"] as string) : isOfSqlite(call)),
     );
   }
-  const isRename = ({ request }: LiveCall): boolean => request.kind.startsWith("rename in ");
   /** Whether the call writes a temporary file that is later renamed into place. */
   const isDraft = (call: LiveCall): boolean =>
     calls.some(
@@ -219,10 +232,8 @@ export function pointsOf(
       : site.roleOf(call.from) === "program" &&
         (commitsTransaction(call) ||
           ((isWrite(call) || observedWrites.includes(call.request.kind)) && call.transaction === null));
-    return nth < (isOnDisk(call) ? DISK_REPEATS_MAX : isWrite(call) ? REPEATS_MAX : 1) ||
-      isCommitPoint({ name })
-      ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }]
-      : [];
+    const isTested = nth < repeatsMaxOf(call) || isCommitPoint({ name });
+    return isTested ? [{ at: { name, nth, isLate: isLate(call) }, call, isDurable }] : [];
   });
 
   /** Whether the service responds to the client without waiting for this call. */
@@ -232,52 +243,63 @@ export function pointsOf(
     return status !== 202 && began.timeUs <= answeredAt.timeUs && (end?.at.order ?? 0) > answeredAt.order;
   }
 
-  function faultsAt({ call, isDurable }: (typeof found)[number], index: number): Fault[] {
-    const [earlier, later] = [found.slice(0, index), found.slice(index + 1)];
-    if (site.roleOf(call.from) === "provider") {
-      const hasNext = later.some((each) => each.call.from === call.from);
-      return hasNext ? ["webhook-twice", "webhook-late"] : ["webhook-twice"];
-    }
-    const previous = earlier.at(-1);
-    const isBetweenWrites =
-      previous?.isDurable === true &&
-      isOnDisk(previous.call) &&
-      (isDurable || later.some((each) => each.isDurable));
-    const kills: Fault[] = isBetweenWrites ? ["kill-before"] : [];
-    // A rename needs no disk space, so it gets no disk error.
-    if (isOnDisk(call)) return isRename(call) ? kills : ["error", ...kills];
-    const isOfTransaction = (each: (typeof found)[number]): boolean =>
-      call.transaction !== null && each.call.transaction === call.transaction && isWrite(each.call);
-    const canBeRefused =
-      site.roleOf(call.to) === "provider" || (site.roleOf(call.to) === "store" && canFail(call));
-    const isSql = call.request.protocol === "postgres" || call.request.protocol === "mysql";
-    const isFirstOfItsKind = !earlier.some(
-      (each) => each.call.to === call.to && (each.call.transaction === null) === (call.transaction === null),
-    );
-    const rules: [Fault, boolean][] = [
-      ["slow-worker", site.roleOf(call.to) === "store" && call === early],
-      ["error", canBeRefused],
-      [
-        "deadlock",
-        canBeRefused && isSql && isWrite(call) && call.transaction !== null && !later.some(isOfTransaction),
-      ],
-      ["lost-request", isDurable || isFirstOfItsKind],
-      ["lost-answer", isDurable],
-      ["slow", isDurable],
-      ["slow-commit", isDurable && site.roleOf(call.to) === "store" && isNotAwaited(call)],
-      ["kill", isDurable],
-      ["sigterm", isDurable && !earlier.some((each) => each.isDurable && !isOnDisk(each.call))],
-    ];
-    return [...rules.filter(([, applies]) => applies).map(([fault]) => fault), ...kills];
-  }
-
-  const points: Point[] = found.map((each, index) => ({ ...each, faults: faultsAt(each, index) }));
+  const points: Point[] = found.map((each, index) => ({
+    ...each,
+    faults: faultsAt(site, found, index, early, isNotAwaited),
+  }));
   const firstLate = points.findIndex(({ at }) => at.isLate);
   if (response !== undefined && firstLate >= 0) {
     const at = { name: RESPONSE, nth: 0, isLate: false };
     points.splice(firstLate, 0, { at, call: response, isDurable: false, faults: ["kill", "sigterm"] });
   }
   return points.filter(({ faults }) => faults.length > 0);
+}
+
+/** The faults that apply to the call at `index`. @param early a worker's call that can run before the request's commit */
+function faultsAt(
+  site: Site,
+  found: readonly Omit<Point, "faults">[],
+  index: number,
+  early: LiveCall | undefined,
+  isNotAwaited: (call: LiveCall) => boolean,
+): Fault[] {
+  const { call, isDurable } = found[index] as Point;
+  const [earlier, later] = [found.slice(0, index), found.slice(index + 1)];
+  if (site.roleOf(call.from) === "provider") {
+    const hasNext = later.some((each) => each.call.from === call.from);
+    return hasNext ? ["webhook-twice", "webhook-late"] : ["webhook-twice"];
+  }
+  const previous = earlier.at(-1);
+  const isBetweenWrites =
+    previous?.isDurable === true &&
+    isOnDisk(previous.call) &&
+    (isDurable || later.some((each) => each.isDurable));
+  const kills: Fault[] = isBetweenWrites ? ["kill-before"] : [];
+  // A rename needs no disk space, so it gets no disk error.
+  if (isOnDisk(call)) return isRename(call) ? kills : ["error", ...kills];
+  const isOfTransaction = (each: Pick<Point, "call">): boolean =>
+    call.transaction !== null && each.call.transaction === call.transaction && isWrite(each.call);
+  const canBeRefused =
+    site.roleOf(call.to) === "provider" || (site.roleOf(call.to) === "store" && canFail(call));
+  const isSql = call.request.protocol === "postgres" || call.request.protocol === "mysql";
+  const isFirstOfItsKind = !earlier.some(
+    (each) => each.call.to === call.to && (each.call.transaction === null) === (call.transaction === null),
+  );
+  const rules: [Fault, boolean][] = [
+    ["slow-worker", site.roleOf(call.to) === "store" && call === early],
+    ["error", canBeRefused],
+    [
+      "deadlock",
+      canBeRefused && isSql && isWrite(call) && call.transaction !== null && !later.some(isOfTransaction),
+    ],
+    ["lost-request", isDurable || isFirstOfItsKind],
+    ["lost-answer", isDurable],
+    ["slow", isDurable],
+    ["slow-commit", isDurable && site.roleOf(call.to) === "store" && isNotAwaited(call)],
+    ["kill", isDurable],
+    ["sigterm", isDurable && !earlier.some((each) => each.isDurable && !isOnDisk(each.call))],
+  ];
+  return [...rules.filter(([, applies]) => applies).map(([fault]) => fault), ...kills];
 }
 
 export const isCommitPoint = ({ name }: Pick<CallPoint, "name">): boolean => name.includes(" commit after ");

@@ -5,23 +5,26 @@ import { changesNumber, type EffectDiff, type Left } from "./effect-diff.ts";
 import { endsProcess } from "./points.ts";
 import { losesLedgerRow, splitsAmounts, splitsTransfer } from "./split-amounts.ts";
 import { isSet } from "./stuck-values.ts";
+import type { Damage } from "../../../campaign/trials/trials.ts";
 
-/** The kind of damage, which selects the wording of a finding. */
-export type Kind =
-  | "crash"
-  | "hang"
-  | "unreadable"
-  | "stale"
-  | "unseen"
-  | "early-job"
-  | "lost"
-  | "incomplete"
-  | "unfinished"
-  | "twice"
-  | "stuck"
-  | "half-done"
-  | "repaired"
-  | "wrong-order";
+/** The kinds of damage, which select the wording of a finding, each with the class under which reports list it. */
+export const DAMAGES = {
+  crash: "crash",
+  hang: "outage",
+  unreadable: "outage",
+  stale: "stale read",
+  unseen: "stale read",
+  "early-job": "lost data",
+  lost: "lost data",
+  incomplete: "lost data",
+  unfinished: "lost data",
+  twice: "duplicate effect",
+  stuck: "outage",
+  "half-done": "inconsistent data",
+  repaired: "inconsistent data",
+  "wrong-order": "lost data",
+} as const satisfies Record<string, Damage>;
+export type Kind = keyof typeof DAMAGES;
 
 /** Detects a situation. Returns the stage (first attempt or retry) that shows it, or a falsy value if it does not apply. */
 type Finder = (attempt: Attempt) => Stage | null | false;

@@ -52,7 +52,7 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     const key = JSON.stringify([pair.before, job]);
     const once = () =>
       inTrial(pair, job, async (trial) =>
-        (await nextRun(site, job, job.ageMs)) === null ? null : finish(trial, pair, job),
+        (await nextRun(site, job, job.ageMs)) === null ? null : finish(context, trial, pair, job),
       );
     if (!controls.has(key)) {
       const [first, second] = [await once(), await once()];
@@ -62,30 +62,6 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
       controls.set(key, isSound ? first : null);
     }
     return controls.get(key) ?? null;
-  }
-
-  /** Lets the job run until it has nothing left to do. */
-  async function finish(trial: OpenTrial, { reads }: TrialPair, job: TrialJob): Promise<Ended> {
-    const rowsNow = async (): Promise<readonly RowChange[]> => {
-      await trial.settle(2 * job.runMs + RESTART_MS);
-      return variation.outcomeOf(await trial.look([])).rows;
-    };
-    const recurring = new Set<string>();
-    let rows = await rowsNow();
-    let changing = changedTables([], rows);
-    let early: Observation | undefined;
-    for (let count = 0; count < (changing.length === 0 ? PAUSES_MS.length : RUNS_MAX); count++) {
-      const pauseMs = PAUSES_MS[count] ?? 0;
-      if (pauseMs > 0) early = await trial.look(reads.map(requestOf));
-      await nextRun(site, job, pauseMs);
-      const next = await rowsNow();
-      const changed = changedTables(rows, next);
-      for (const table of changed) if (count > 1 && !changing.includes(table)) recurring.add(table);
-      [rows, changing] = [next, changed];
-    }
-    const isKnown = early !== undefined && variation.outcomeOf(early).state === stateOf(rows);
-    const seen = isKnown ? (early as Observation) : await trial.look(reads.map(requestOf));
-    return { seen, recurring: new Set([...recurring, ...changing]) };
   }
 
   /** Kills the job at the given call and checks the result. Returns null if the job never makes that call. */
@@ -100,7 +76,7 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     if (hit === undefined) return null;
     // The state at the kill is a normal intermediate state of the job.
     const step = await trial.look([]);
-    const { seen } = await finish(trial, pair, job);
+    const { seen } = await finish(context, trial, pair, job);
     site.calls.traceSources(false);
     const { recurring } = control;
     const isRecurring = variation.stateIn(without(recurring, control.seen)).length === 0;
@@ -153,4 +129,33 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     const finding = jobFindingOf({ attempt, verdict }, job.name, context);
     return { ...reported(finding, verdict.isFailure, `The ${job.name}`), faults };
   };
+}
+
+/** Lets the job run until it has nothing left to do. */
+async function finish(
+  { runner: { site }, variation, requestOf }: TrialContext,
+  trial: OpenTrial,
+  { reads }: TrialPair,
+  job: TrialJob,
+): Promise<Ended> {
+  const rowsNow = async (): Promise<readonly RowChange[]> => {
+    await trial.settle(2 * job.runMs + RESTART_MS);
+    return variation.outcomeOf(await trial.look([])).rows;
+  };
+  const recurring = new Set<string>();
+  let rows = await rowsNow();
+  let changing = changedTables([], rows);
+  let early: Observation | undefined;
+  for (let count = 0; count < (changing.length === 0 ? PAUSES_MS.length : RUNS_MAX); count++) {
+    const pauseMs = PAUSES_MS[count] ?? 0;
+    if (pauseMs > 0) early = await trial.look(reads.map(requestOf));
+    await nextRun(site, job, pauseMs);
+    const next = await rowsNow();
+    const changed = changedTables(rows, next);
+    for (const table of changed) if (count > 1 && !changing.includes(table)) recurring.add(table);
+    [rows, changing] = [next, changed];
+  }
+  const isKnown = early !== undefined && variation.outcomeOf(early).state === stateOf(rows);
+  const seen = isKnown ? (early as Observation) : await trial.look(reads.map(requestOf));
+  return { seen, recurring: new Set([...recurring, ...changing]) };
 }

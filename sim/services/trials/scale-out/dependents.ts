@@ -1,8 +1,9 @@
 /** An instance may remember which resources exist. It then rejects requests for a resource that another instance has created since. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { aimedAtLatest } from "../faults/open-trial.ts";
-import { idsOf, type ListedPair, listedPair, planned } from "../listed-pair.ts";
+import { type ListedPair, planned } from "../listed-pair.ts";
 import { createdIdIn, isPlainWrite, type Surveyed } from "../surveyed.ts";
+import { listedSequence } from "./sequences.ts";
 
 const DEPENDENTS_MAX = 8;
 
@@ -15,7 +16,7 @@ export function listDependents(
   setup: readonly PlanOperation[],
 ): ListedPair[] {
   return operations.filter(isPlainWrite).flatMap((creator) => {
-    const { request, before } = creator;
+    const { request } = creator;
     const dependents = operations
       .flatMap((of) => {
         const id =
@@ -44,13 +45,6 @@ export function listDependents(
       ...aimed((warming.length > 0 ? warming : dependents).toReversed(), 1),
     ];
     const later = aimed(dependents, 2);
-    const involved = [creator, ...dependents.map(({ of }) => of)];
-    const rest = {
-      settleMs: Math.max(...involved.map(({ settleMs }) => settleMs)),
-      ...(involved.some(({ isRemembered }) => isRemembered) && { restarts: true }),
-      sequence: { kind: "request" as const, earlier: idsOf(earlier), later: idsOf(later), listeners: [] },
-    };
-    const own = listedPair({ before, requests: [request], reads: [] }, rest, 1, involved);
-    return { ...own, requests: [...before, request, ...earlier, ...later] };
+    return listedSequence("request", [creator, ...dependents.map(({ of }) => of)], { earlier, later });
   });
 }

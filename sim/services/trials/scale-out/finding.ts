@@ -13,7 +13,7 @@ import { causeOf, type Difference, type StaleRead } from "./differences.ts";
 import type { Duration } from "./duration.ts";
 import { JOBS } from "./sequences.ts";
 import { whereaboutsOf } from "./whereabouts.ts";
-import { differingFields, viewOf } from "./views.ts";
+import { differingFields, viewOf, statusOf } from "./views.ts";
 
 /** The requests and calls of the run with two instances. */
 export interface Scene {
@@ -103,9 +103,6 @@ function exchangesOf({ writes, main, listeners, onlyReads }: Scene, difference: 
   if (difference.rule === "stale-replica") return [own, difference.expected, difference.got];
   return [...writes.slice(0, onlyReads === true ? 0 : difference.after), difference.got];
 }
-
-const statusOf = ({ status, isAccepted }: Exchange): string =>
-  isAccepted || status >= 400 ? String(status) : "an error";
 
 function timeOf(ms: number): string {
   if (ms < 180_000) return `${Math.round(ms / 1000)} s`;

@@ -43,7 +43,7 @@ export function listSequences(
   function repeated(of: Surveyed): ListedPair {
     const ofTest = ofTests?.readsAfter(of.request.input as string) ?? [];
     const later = Array.from({ length: of.settleMs > 0 ? 1 : REPEATS }, () => of.request);
-    return listed("request", [of], {
+    return listedSequence("request", [of], {
       later,
       listeners: sources.flatMap((source) => listenersOf(source, of.before)),
       reads: [
@@ -71,7 +71,7 @@ export function listSequences(
           `${request.id}-values-${values}${suffixOf(of.before)}`,
         ),
       );
-    return [listed("request", [of, ...others], { earlier: withValues(1), later: withValues(2) })];
+    return [listedSequence("request", [of, ...others], { earlier: withValues(1), later: withValues(2) })];
   }
 
   function beforeJobs(all: readonly Surveyed[]): ListedPair[] {
@@ -82,7 +82,7 @@ export function listSequences(
       replayed.has(request.f) ? before : [...before, request],
     );
     const earlier = [...new Set(sent)].filter((request) => !checkpoint.includes(request));
-    return all.length === 0 ? [] : [listed(JOBS, all, { earlier, reads: readsIn(checkpoint) })];
+    return all.length === 0 ? [] : [listedSequence(JOBS, all, { earlier, reads: readsIn(checkpoint) })];
   }
 
   // In a recorded test suite, each request has its own state, so requests cannot be combined.
@@ -92,7 +92,7 @@ export function listSequences(
     ...operations
       .filter(isPlainRead)
       .slice(0, 1)
-      .map((of) => listed("request", [of], { reads: readsIn(of.before) })),
+      .map((of) => listedSequence("request", [of], { reads: readsIn(of.before) })),
     ...others.map(repeated),
     ...others.flatMap(amongOthers),
     ...beforeJobs(keeping),
@@ -101,7 +101,7 @@ export function listSequences(
 }
 
 /** @param operations the operations involved, starting with the one under test */
-function listed(
+export function listedSequence(
   kind: Sequence["kind"],
   operations: readonly Surveyed[],
   { earlier = [], later = [], reads = [], listeners = [] }: Parts,

@@ -7,9 +7,13 @@ type Shown = Pick<TrialResponse, "status" | "isAccepted" | "body">;
 
 export const STATUS = "the status";
 
+export const statusOf = ({ status, isAccepted }: Shown): string =>
+  isAccepted || status >= 400 ? String(status) : "an error";
+
 /** Splits an HTML page into one field per text between tags, so that a changing token does not hide the rest. */
-export function viewOf({ status, isAccepted, body }: Shown): Fields {
-  const fields = new Map([[STATUS, [isAccepted || status >= 400 ? String(status) : "an error"]]]);
+export function viewOf(shown: Shown): Fields {
+  const { isAccepted, body } = shown;
+  const fields = new Map([[STATUS, [statusOf(shown)]]]);
   if (isAccepted && typeof body === "string") {
     for (const text of body.split(/[\n<>]/).map((each) => each.trim())) {
       const [, name = text, number = "present"] = /^(.*) ([\d.]+)$/.exec(text) ?? [];
