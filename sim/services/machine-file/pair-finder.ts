@@ -37,59 +37,25 @@ const NOTHING_TO_TRY = {
   [SCALE_OUT]: "no operation consists of a single request that the service accepts",
 };
 
+interface GeneratedRequests extends Omit<NonNullable<GeneratedWorkload["trials"]>, "start"> {
+  readonly key: EntryKey;
+  readonly onlyTrials?: string;
+  readonly inventories: ReadonlyMap<string, Inventory | undefined>;
+}
+
 /** @param services the system with only its hand-written operations @throws SystemFileError */
 export function withPairFinder(
   services: ServiceSystem,
   deployment: Deployment,
   system: ProgramSystem,
-  generated?: Omit<NonNullable<GeneratedWorkload["trials"]>, "start"> & {
-    readonly key: EntryKey;
-    readonly onlyTrials?: string;
-    readonly inventories: ReadonlyMap<string, Inventory | undefined>;
-  },
+  generated?: GeneratedRequests,
 ): ProgramSystem {
-  const { operations, races: { setup = [] } = {}, checks, model, isolation } = services;
+  const { operations, races: { setup = [] } = {}, checks } = services;
   const unknown = setup.find((f) => !Object.hasOwn(operations, f));
   if (unknown !== undefined) {
     throw new SystemFileError(
       `${system.name}: system.races.setup: no hand-written operation is called "${unknown}"${didYouMean(unknown, Object.keys(operations))}`,
     );
-  }
-
-  async function survey(
-    subject: string,
-    listsRaces: boolean,
-    findPairs: Surveyor,
-    isAborted?: () => boolean,
-  ): Promise<Catalogs> {
-    if ((model ?? isolation) !== undefined)
-      return `its ${model === undefined ? "isolation level" : "model"} already checks operations that overlap or fail`;
-    const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
-    if (sources.every((source) => source.operations.length === 0))
-      return "tests() runs whole tests, but this search needs single requests: add routes() in another machine file";
-    const { NotReadyError } = await import("../trials/trial-runner.ts");
-    const firstReadyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
-    const after = await system.firstStart?.(subject, isAborted);
-    const times = after ? { readyMs: after.startupMs, firstReadyMs } : { readyMs: firstReadyMs };
-    const { readyMs } = times;
-    const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
-    let found: Catalogs = { failure: "the system did not start" };
-    const work: ServiceExtras["survey"] = async (site) => {
-      found = await findPairs(site, { sources, readyMs, labelOf, settings: services, listsRaces }).catch(
-        (error: unknown) => {
-          if (error instanceof NotReadyError) return { failure: error.message };
-          throw error;
-        },
-      );
-    };
-    const empty = { scenario: RACES, operations: [], ...times, ignoredTables: [] as string[] } as const;
-    const options = { system, invariants: [], survey: work, isAborted, covers: true };
-    const { coverage } = await run(trialPlan({ system, policy: subject }, empty), options);
-    const catalogs = found as Catalogs;
-    const unreached = unreachedWrites(coverage?.code ?? []);
-    if (hasCatalogs(catalogs)) return catalogs.map((catalog) => ({ ...catalog, ...times, unreached }));
-    noteUnknownInput();
-    return catalogs;
   }
 
   const known = new Map<string, { readonly listsRaces: boolean; readonly found: Catalogs }>();
@@ -111,7 +77,7 @@ export function withPairFinder(
           deployment,
           key: keyOf(withRaces),
           workloadKey: generated?.key,
-          run: (surveyor) => survey(subject, withRaces, surveyor, isAborted),
+          run: (surveyor) => survey({ services, system, generated }, subject, withRaces, surveyor, isAborted),
           codeOfFirstStart: async () => (await system.firstStart?.(subject, isAborted, true))?.code ?? [],
         },
         options,
@@ -157,6 +123,51 @@ export function withPairFinder(
     },
   };
   return { ...system, trials };
+}
+
+interface Searched {
+  readonly services: ServiceSystem;
+  readonly system: ProgramSystem;
+  readonly generated: GeneratedRequests | undefined;
+}
+
+/** Starts the system, and lets `findPairs` list its request pairs. */
+async function survey(
+  { services, system, generated }: Searched,
+  subject: string,
+  listsRaces: boolean,
+  findPairs: Surveyor,
+  isAborted?: () => boolean,
+): Promise<Catalogs> {
+  const { model, isolation } = services;
+  if ((model ?? isolation) !== undefined)
+    return `its ${model === undefined ? "isolation level" : "model"} already checks operations that overlap or fail`;
+  const sources = [...(generated ? [await generated.createSource()] : []), handWritten(services)];
+  if (sources.every((source) => source.operations.length === 0))
+    return "tests() runs whole tests, but this search needs single requests: add routes() in another machine file";
+  const { NotReadyError } = await import("../trials/trial-runner.ts");
+  const firstReadyMs = (await system.startupMs?.(subject, isAborted)) ?? 0;
+  const after = await system.firstStart?.(subject, isAborted);
+  const times = after ? { readyMs: after.startupMs, firstReadyMs } : { readyMs: firstReadyMs };
+  const { readyMs } = times;
+  const labelOf = (f: string): string => generated?.labels.get(f) ?? f;
+  let found: Catalogs = { failure: "the system did not start" };
+  const work: ServiceExtras["survey"] = async (site) => {
+    found = await findPairs(site, { sources, readyMs, labelOf, settings: services, listsRaces }).catch(
+      (error: unknown) => {
+        if (error instanceof NotReadyError) return { failure: error.message };
+        throw error;
+      },
+    );
+  };
+  const empty = { scenario: RACES, operations: [], ...times, ignoredTables: [] as string[] } as const;
+  const options = { system, invariants: [], survey: work, isAborted, covers: true };
+  const { coverage } = await run(trialPlan({ system, policy: subject }, empty), options);
+  const catalogs = found as Catalogs;
+  const unreached = unreachedWrites(coverage?.code ?? []);
+  if (hasCatalogs(catalogs)) return catalogs.map((catalog) => ({ ...catalog, ...times, unreached }));
+  noteUnknownInput();
+  return catalogs;
 }
 
 function handWritten({

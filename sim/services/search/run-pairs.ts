@@ -64,6 +64,12 @@ function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
   };
 }
 
+/** The part of a search run's tally that belongs to no single pair. */
+function sharedTally(seed: number, search: Outcome, catalog: TrialCatalog): JobTally {
+  const tally = withSurveyed(tallyTrials(seed, search), catalog);
+  return { ...tally, seedCount: 0, untested: undefined, warnings: undefined };
+}
+
 function storyIn(
   outcome: Outcome | undefined,
   isMeant: (warning: Violation) => boolean,
@@ -185,13 +191,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
       const search = await runPlan(plan, (result) => results.push(result) > 0 && goesOn(result)).catch(
         unlessStopped,
       );
-      if (search !== undefined)
-        tally = mergeTallies(tally, {
-          ...withSurveyed(tallyTrials(first, search), catalog),
-          seedCount: 0,
-          untested: undefined,
-          warnings: undefined,
-        });
+      if (search !== undefined) tally = mergeTallies(tally, sharedTally(first, search, catalog));
       for (const result of results) {
         const seed = nextSeed();
         add(seed, await tallyOf(seed, result, search));

@@ -13,6 +13,10 @@ export interface ListedPair extends Omit<CatalogPair, "setup"> {
 
 export const idsOf = (requests: readonly PlanOperation[]): string[] => requests.map(({ id }) => id);
 
+/** The operation names of the two requests under test. */
+export const operationsOf = ({ pair, requests }: ListedPair): string[] =>
+  requests.filter(({ id }) => pair.requests.includes(id)).map(({ f }) => f);
+
 /** Sorts pairs by how much of the recording precedes them, the most first, because going back in the recording sends no request. */
 export function latestFirst(pairs: readonly ListedPair[]): ListedPair[] {
   const depthOf = ({ candidates: [first] }: ListedPair): number =>

@@ -1,15 +1,11 @@
 /** An atomic write cannot be paused halfway. It is sent twice at once instead, so that it is still tested. */
-import { type ListedPair, listedPair } from "../listed-pair.ts";
+import { type ListedPair, listedPair, operationsOf } from "../listed-pair.ts";
 import type { Survey } from "../survey.ts";
 import { hasEffect, isPlainWrite } from "../surveyed.ts";
 
 /** Lists one pair for each write that is in none of `pairs`. */
 export function listSimultaneous(survey: Survey, pairs: readonly ListedPair[]): ListedPair[] {
-  const paired = new Set(
-    pairs.flatMap(({ pair, requests }) =>
-      requests.flatMap(({ id, f }) => (pair.requests.includes(id) ? f : [])),
-    ),
-  );
+  const paired = new Set(pairs.flatMap(operationsOf));
   return survey.operations
     .filter((each) => isPlainWrite(each) && hasEffect(each) && !paired.has(each.request.f))
     .map((write) => {

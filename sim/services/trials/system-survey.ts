@@ -1,0 +1,234 @@
+/** Sends a system's setup, probes its operations, and reports which of them the searches cannot use. */
+import type { PlanOperation } from "../../engine/contract/plan.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import { RACES, type TrialScenario } from "../../campaign/trials/trials.ts";
+import type { SurveyedRequests } from "./trial-catalog.ts";
+import { noteOf } from "../workloads/generated-workload.ts";
+import { LOG_IN, type RequestSource } from "../workloads/request-source.ts";
+import { idsOf, type ListedPair } from "./listed-pair.ts";
+import { hasEffect, isPlainWrite, referencesOf, storesMoreThan, type Surveyed } from "./surveyed.ts";
+import { NotReadyError, type TrialRunner } from "./trial-runner.ts";
+import type { TrialResponse } from "./observation.ts";
+import { chooseRepeats, REPEATED_MAX } from "./repeated-requests.ts";
+import { stateFilter, type TrialSettings } from "./settings.ts";
+import { Survey } from "./survey.ts";
+import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
+
+/** The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows quadratically. */
+const OPERATIONS_MAX = 100;
+/** The setup's work is assumed to end within `SETTLE_MS`. Writes during the following `IDLE_MS` count as background work. */
+const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
+
+export interface SurveyInputs {
+  readonly sources: readonly RequestSource[];
+  readonly labelOf: (f: string) => string;
+  readonly settings: TrialSettings;
+  /** Selects the operations to probe. The iterable is consumed lazily, one operation at a time. Default: all. */
+  readonly choose?: (all: readonly Operation[], survey: Survey) => Iterable<Operation>;
+}
+
+type Operation = readonly [source: RequestSource, f: string];
+
+export class SystemSurvey {
+  readonly survey: Survey;
+  /** The tables that change while the service is idle. */
+  background: readonly string[] = [];
+  userCount = 1;
+  private readonly runner: TrialRunner;
+  private readonly inputs: SurveyInputs;
+  private readonly tablesOfSetup = new Map<PlanOperation, string[]>();
+  /** The operations that were never accepted, each with a rejection. */
+  private rejected: (readonly [f: string, answer: TrialResponse | null])[] = [];
+  /** The operations beyond `OPERATIONS_MAX`, and the repeated requests beyond `REPEATED_MAX`. */
+  private overLimit = { operations: [] as string[], repeats: [] as string[] };
+
+  constructor(runner: TrialRunner, inputs: SurveyInputs) {
+    const { races = {}, partialFailures = {} } = inputs.settings;
+    this.runner = runner;
+    this.inputs = inputs;
+    const compared = new Set(
+      [races, partialFailures].flatMap(({ compare = [] }) => compare.map((name) => name.toLowerCase())),
+    );
+    this.survey = new Survey(runner, (table) =>
+      stateFilter(this.background.filter((each) => !compared.has(each.toLowerCase()))).isIgnored(table),
+    );
+  }
+
+  /** Logs in, creates test data, and replays a recorded session. @throws NotReadyError */
+  async setUp(): Promise<void> {
+    const { runner, survey } = this;
+    const { sources } = this.inputs;
+    for (const source of sources) {
+      const count = await source.prepare(async (made) => {
+        const request = survey.planned(made, true);
+        const { answer, effects } = await runner.keep(request);
+        if (!answer.isAccepted && source.needsSetup === true)
+          throw new NotReadyError(`races.setup: ${request.f} was refused: ${refusalText(answer)}`);
+        this.tablesOfSetup.set(
+          request,
+          effects.map(({ table }) => table.toLowerCase()),
+        );
+        return answer.isAccepted ? { id: request.id, output: answer.output } : null;
+      });
+      this.userCount = Math.max(this.userCount, count);
+    }
+    for (const source of sources) await survey.replay(source);
+    await runner.settle(SETTLE_MS);
+    const whileIdle = (await runner.settle(IDLE_MS)).filter(({ isTemporary }) => !isTemporary);
+    this.background = [...new Set(whileIdle.map(({ table }) => table))];
+  }
+
+  /** @throws NotReadyError if the service accepts no request */
+  async probe(): Promise<void> {
+    const { runner, survey } = this;
+    const { sources, choose } = this.inputs;
+    const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
+    // Recorded tests need no limit, because only requests of the same test are paired.
+    const taken = sources.some(({ ofTests }) => ofTests) ? all : all.slice(0, OPERATIONS_MAX);
+    const { operations, overLimit } = withRepeats(taken);
+    this.overLimit = { operations: all.slice(taken.length).map(([, f]) => f), repeats: overLimit };
+    this.rejected = [...(await survey.survey(choose?.(operations, survey) ?? operations, this.userCount))];
+    const [why] = noteOf(
+      "no request was accepted",
+      this.rejectionsWhere((f) => !this.isRepeat(f)),
+    );
+    if (why !== undefined && survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces))
+      throw new NotReadyError(`${why}${runner.site.troubles()}`);
+    // Reusing the setup pays off only for a service that must restart for each trial.
+    runner.keepsSetup =
+      runner.setup.length > 0 &&
+      survey.operations.some(({ isRemembered }) => isRemembered) &&
+      (await survey.afterEffects.keepsSetup());
+  }
+
+  isRepeat(f: string): boolean {
+    return this.inputs.sources.some(({ repeats }) => repeats?.has(f));
+  }
+
+  /** The ids of the setup requests that a pair needs: logins, referenced requests, and requests that filled the tables it uses. */
+  setupOf({ requests, candidates }: ListedPair, isIgnored: (table: string) => boolean): string[] {
+    const { runner, tablesOfSetup } = this;
+    const used = new Set(candidates.flatMap(({ reads, writes }) => [...reads, ...writes]));
+    const needed = new Set(requests.flatMap(referencesOf));
+    const users = new Set(requests.map(({ user }) => user ?? 1));
+    for (const request of runner.setup.toReversed()) {
+      const isOfUser = users.has(request.user ?? 1);
+      const hasFilled =
+        tablesOfSetup.get(request)?.some((table) => used.has(table) && !isIgnored(table)) === true;
+      if (isOfUser && (hasFilled || request.f === LOG_IN)) needed.add(request.id);
+      if (!needed.has(request.id)) continue;
+      for (const id of referencesOf(request)) needed.add(id);
+      users.add(request.user ?? 1);
+    }
+    return idsOf(runner.setup).filter((id) => needed.has(id));
+  }
+
+  requests(isIgnored: (table: string) => boolean): SurveyedRequests {
+    const { operations, composite } = this.survey;
+    const ofReads = operations.flatMap(({ isRead, seen }) => (isRead ? seen : []));
+    /** Redirects do not count, because a redirect may hide a failure that stores only an error message. */
+    const changesState = ({ isRemembered, answer, seen }: Surveyed): boolean =>
+      answer.status < 300 && (isRemembered || storesMoreThan(ofReads, seen, isIgnored));
+    const accepted = [...operations.map(({ request }) => request.f), ...composite];
+    return {
+      worked: accepted.filter((f) => !this.runner.requester.refusals.has(f)),
+      writes: this.labelsWhere(isPlainWrite),
+      searchable: this.labelsWhere((each) => isPlainWrite(each) && hasEffect(each)),
+      effective: this.labelsWhere((each) => isPlainWrite(each) && changesState(each)),
+    };
+  }
+
+  /** @param tried the operations that the search sends */
+  skipped(tried: ReadonlySet<string>): SkippedRequest[] {
+    const { labelOf } = this.inputs;
+    const because = (why: string) => (f: string) => ({ request: labelOf(f), why });
+    const untried = this.rejected.filter(([f]) => !this.isRepeat(f) && !tried.has(f));
+    return [
+      ...untried.map(([f, answer]) => ({
+        request: labelOf(f),
+        why: withRejection("never accepted", answer),
+      })),
+      ...this.survey.composite.map(because("not a single request")),
+      ...this.overLimit.operations.map(because(`beyond the limit of ${OPERATIONS_MAX} operations`)),
+      ...[...groupBy(this.overLimit.repeats, labelOf)].map(([request, { length }]) => ({
+        request,
+        why: `${length} beyond the limit of ${REPEATED_MAX} repeated requests`,
+      })),
+    ];
+  }
+
+  /** Explains each operation that the search leaves out. @param tried the operations that the search sends */
+  notes(scenario: TrialScenario, tried: ReadonlySet<string>): string[] {
+    const { labelOf } = this.inputs;
+    const { operations, repeats } = this.overLimit;
+    const isRejected = (f: string): boolean =>
+      !this.isRepeat(f) && this.rejected.some(([each]) => each === f);
+    return [
+      ...noteOf(
+        "never accepted, so not tried",
+        this.rejectionsWhere((f) => isRejected(f) && !tried.has(f)),
+      ),
+      ...noteOf(
+        "never accepted, but tried, since the service stores something when it rejects them",
+        this.rejectionsWhere((f) => isRejected(f) && tried.has(f)),
+      ),
+      ...noteOf(
+        scenario === RACES
+          ? "these requests are not tested for races, since they store nothing that is compared"
+          : "tried only for races",
+        this.labelsWhere(
+          ({ isOnlyForRaces, request: { f } }) => isOnlyForRaces && !tried.has(f) && !isRejected(f),
+        ),
+      ),
+      ...noteOf(
+        "these operations are not searched, since they do not send exactly one request",
+        this.survey.composite.map(labelOf),
+      ),
+      ...noteOf(`beyond the limit of ${OPERATIONS_MAX} operations (see exclude)`, operations.map(labelOf)),
+      ...noteOf(
+        `not searched, beyond the limit of ${REPEATED_MAX} repeated requests (${repeats.length} in all)`,
+        [...new Set(repeats.map(labelOf))],
+      ),
+      ...noteOf(
+        "these repeated requests were rejected in their recorded state",
+        this.rejectionsWhere((f) => this.isRepeat(f)),
+      ),
+    ];
+  }
+
+  private labelsWhere(test: (each: Surveyed) => boolean): string[] {
+    return [
+      ...new Set(this.survey.operations.filter(test).map(({ request }) => this.inputs.labelOf(request.f))),
+    ];
+  }
+
+  private rejectionsWhere(test: (f: string) => boolean): string[] {
+    return this.rejected.flatMap(([f, answer]) =>
+      test(f) ? withRejection(this.inputs.labelOf(f), answer) : [],
+    );
+  }
+}
+
+/** Adds the repeated requests of a recording. Reads come before the writes whose effects they show, and repeated writes come last. */
+function withRepeats(firsts: readonly Operation[]): { operations: Operation[]; overLimit: string[] } {
+  const [source] = firsts.find(([{ repeats }]) => repeats !== undefined) ?? [];
+  if (source?.repeats === undefined) return { operations: [...firsts], overLimit: [] };
+  const names = new Set(firsts.map(([, f]) => f));
+  const { reads, writes, leftOut } = chooseRepeats(
+    new Map([...source.repeats].filter(([, { first }]) => names.has(first))),
+  );
+  const withReads = firsts.flatMap((first) => [
+    first,
+    ...reads.filter((f) => source.repeats?.get(f)?.first === first[1]).map((f): Operation => [source, f]),
+  ]);
+  return { operations: [...withReads, ...writes.map((f): Operation => [source, f])], overLimit: leftOut };
+}
+
+/** Describes why a request was rejected. Omits the response body, which may contain secrets. */
+function refusalText({ status }: TrialResponse): string {
+  if (status === 0) return "it threw an error";
+  return status < 400 ? "an error in the body" : `HTTP ${status}`;
+}
+
+const withRejection = (text: string, answer: TrialResponse | null): string =>
+  answer ? `${text} (${refusalText(answer)})` : text;
