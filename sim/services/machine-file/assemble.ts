@@ -54,9 +54,7 @@ export function assemble(
     ),
     invariants: Object.keys(services.invariants ?? {}),
     isReadOnly: services.isReadOnly === true,
-    offChecks: Object.entries(services.checks ?? {}).flatMap(([name, level]) =>
-      level === "off" ? name : [],
-    ),
+    offChecks: Object.entries(deployment.checks).flatMap(([name, level]) => (level === "off" ? name : [])),
     idleChecks: () => [],
     hiddenKinds: Object.entries(services.machines).flatMap(hiddenBy),
     ...deployment.generatedIntent,

@@ -70,8 +70,7 @@ export function countCode(machineFile: string, covers: boolean, watch?: CodeWatc
     coverage: () =>
       mergeCoverage(
         [...modules].flatMap(([module, { file, all }]) => {
-          const sources = sourcesByModule.get(module) ?? sourcesOf(file, module);
-          sourcesByModule.set(module, sources);
+          const sources = memoized(sourcesByModule, module, () => sourcesOf(file, module));
           return sources.map(({ counters, ...source }) => ({
             ...source,
             counts: counters.map((at) => sumOf(all, (counts) => counts[at] ?? 0)),

@@ -70,17 +70,7 @@ export function noteSystemSecrets(
     ...machines.map(({ service, settings: { env } }) => [service, env] as const),
     ...Object.entries(system.variants ?? {}).map(([variant, { env }]) => [variant, env] as const),
     // Scan the machine definitions too, since a backend's settings include its password.
-    ...Object.entries(system.machines).map(
-      ([name, own]) =>
-        [
-          name,
-          "program" in own
-            ? (own.before ?? own.setup) === undefined
-              ? own.args
-              : [own.args, own.before, own.setup]
-            : own,
-        ] as const,
-    ),
+    ...Object.entries(system.machines).map(([name, own]) => [name, scannedPartOf(own)] as const),
   ];
   const named = [
     ...settings.flatMap(([owner, data]) =>
@@ -98,6 +88,12 @@ export function noteSystemSecrets(
   }
   namedSecrets.set(file, unique);
   planRedactors.set(file, withReferences);
+}
+
+function scannedPartOf(machine: ServiceSystem["machines"][string]): unknown {
+  if (!("program" in machine)) return machine;
+  const { args, before, setup } = machine;
+  return (before ?? setup) === undefined ? args : [args, before, setup];
 }
 
 /** Makes all later output replace values from the system's database copies with pseudonyms. */

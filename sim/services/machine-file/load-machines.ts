@@ -55,29 +55,30 @@ export async function loadBackends(
 ): Promise<ReadonlyMap<string, BackendMachine>> {
   lookAgain();
   const backends = new Map<string, BackendMachine>();
-  for (const [name, machine] of Object.entries(machines)) {
+  async function load(name: string, machine: Machine): Promise<BackendMachine | null> {
+    const path = resolve(file);
     const asked = hostsForwardedTo(name, forwards);
+    const server = installedServerOf(file, [name, machine]);
+    if (server !== null) {
+      const own = all.filter(({ service }) => service === name).map((each) => each.name);
+      const setup = setupStepsOf(file, name, machine);
+      return loadInstalled(server, { settings: machine, service: name, machines: own, setup, startMs });
+    }
+    if ("http" in machine)
+      return loadHttp(definition, name, asked, await loadProvider(path, name, machine.http));
+    if ("s3" in machine) return loadS3(path, name, machine.s3, asked);
+    if ("smtp" in machine) return loadSmtp(path, name, machine.smtp, asked);
+    if (!("postgres" in machine)) return null;
+    return loadPostgres(path, machine.postgres, {
+      host: name,
+      steps: setupStepsOf(file, name, machine),
+      startMs,
+    });
+  }
+  for (const [name, machine] of Object.entries(machines)) {
     try {
-      const server = installedServerOf(file, [name, machine]);
-      if (server !== null) {
-        const own = all.filter(({ service }) => service === name).map((each) => each.name);
-        const setup = setupStepsOf(file, name, machine);
-        backends.set(
-          name,
-          await loadInstalled(server, { settings: machine, service: name, machines: own, setup, startMs }),
-        );
-      } else if ("http" in machine)
-        backends.set(
-          name,
-          await loadHttp(definition, name, asked, await loadProvider(resolve(file), name, machine.http)),
-        );
-      else if ("s3" in machine) backends.set(name, await loadS3(resolve(file), name, machine.s3, asked));
-      else if ("smtp" in machine)
-        backends.set(name, await loadSmtp(resolve(file), name, machine.smtp, asked));
-      else if ("postgres" in machine) {
-        const setup = { host: name, steps: setupStepsOf(file, name, machine), startMs };
-        backends.set(name, await loadPostgres(resolve(file), machine.postgres, setup));
-      }
+      const backend = await load(name, machine);
+      if (backend !== null) backends.set(name, backend);
     } catch (error) {
       if (!(error instanceof BackendError)) throw error;
       throw new SystemFileError(`${file}: system.machines.${name}: ${error.message}`);

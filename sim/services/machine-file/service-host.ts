@@ -20,7 +20,7 @@ import type { Environment } from "./service-system.ts";
 import type { KeptDatabase } from "../backends/backend-machine.ts";
 import { noteFileSecrets } from "./given-secrets.ts";
 import { addedInstanceOf } from "./instances.ts";
-import type { OfHost } from "./trial-site.ts";
+import type { HostParts } from "./trial-site.ts";
 import { unreachableIn } from "./unreachable.ts";
 import type { Intent } from "./tested/tested.ts";
 import { codeWatch, type CodeWatch } from "./changes/code-watch.ts";
@@ -170,20 +170,20 @@ class HostedRun {
   async searchTrials(driver: Driver): Promise<readonly PairResult[]> {
     const { deployment, plan, extras, processes, secrets } = this;
     const { atSite } = await import("./trial-site.ts");
-    const ofHost: OfHost = {
+    const hostParts: HostParts = {
       driver: this.codeWatch?.watched(driver) ?? driver,
       coverage: () => this.counter?.coverage() ?? [],
       watchEffects: this.watchEffects,
     };
     if (extras.survey !== undefined)
-      return atSite(deployment, plan, processes, ofHost, extras.survey).then(() => []);
+      return atSite(deployment, plan, processes, hostParts, extras.survey).then(() => []);
     const wording = { secrets, labelOf: (f: string) => deployment.labels?.get(f) ?? f };
     const { runTrials } = await import("../trials/run-trials.ts");
     const afterPair: Extras["afterPair"] = (result) => {
       this.codeWatch?.afterPair?.(result);
       return extras.afterPair?.(result) ?? true;
     };
-    this.trials = await atSite(deployment, plan, processes, ofHost, (site) =>
+    this.trials = await atSite(deployment, plan, processes, hostParts, (site) =>
       runTrials(site, plan, deployment.trials, wording, afterPair),
     );
     return this.trials.pairs;

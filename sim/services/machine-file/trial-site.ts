@@ -11,13 +11,13 @@ import { unreachableIn } from "./unreachable.ts";
 import type { ServiceProcesses } from "./service-processes.ts";
 
 /** The members of `Site` that do not come from the run's processes. */
-export type OfHost = Pick<Site, "driver" | "coverage" | "watchEffects">;
+export type HostParts = Pick<Site, "driver" | "coverage" | "watchEffects">;
 
 export function atSite<T>(
   deployment: Deployment,
   plan: Plan,
   { system, callWatch, endings, roleOf, listenToOutput, nowUs }: ServiceProcesses,
-  ofHost: OfHost,
+  hostParts: HostParts,
   work: (site: Site) => Promise<T>,
 ): Promise<T> {
   const { machines, labels, tests } = deployment;
@@ -25,7 +25,7 @@ export function atSite<T>(
   const { kernel, world, instances } = system as WatchedSystem;
   const isUp = (name: string): boolean => world.machine(name).isUp;
   const site: Omit<Site, "timers"> = {
-    ...ofHost,
+    ...hostParts,
     calls: callWatch?.tap as Site["calls"],
     roleOf,
     endings: () => endings.all,

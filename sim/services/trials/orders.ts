@@ -94,17 +94,16 @@ export function profileOf(
   };
 }
 
-export function conflict(
-  a: Pick<Profile, "reads" | "writes">,
-  b: Pick<Profile, "reads" | "writes">,
-): boolean {
+type Access = Pick<Profile, "reads" | "writes">;
+
+export function conflict(a: Access, b: Access): boolean {
   return (
     [...a.writes].some((name) => b.reads.has(name) || b.writes.has(name)) ||
     [...a.reads].some((name) => b.writes.has(name))
   );
 }
 
-export function conflictsWith(call: LiveCall, other: Pick<Profile, "reads" | "writes">): boolean {
+export function conflictsWith(call: LiveCall, other: Access): boolean {
   return conflict(
     { reads: new Set(namesIn(call, "reads")), writes: new Set(namesIn(call, "writes")) },
     other,

@@ -10,7 +10,7 @@ import { withReferencesResolved } from "../workloads/request-source.ts";
 import type { TrialResponse } from "./observation.ts";
 import type { Site } from "./site.ts";
 
-export interface Open {
+export interface InFlight {
   readonly request: PlanOperation;
   readonly operation: string;
   readonly input: Data;
@@ -40,7 +40,7 @@ export class Requester {
     this.site = site;
   }
 
-  send(request: PlanOperation, client: string, machine: number): Open {
+  send(request: PlanOperation, client: string, machine: number): InFlight {
     const { driver, machines, tests } = this.site;
     const operation = `${client}#${++this.operationCount}`;
     const input = withReferencesResolved(request.input ?? null, this.outputs);
@@ -51,14 +51,14 @@ export class Requester {
     return { request, operation, input: tests?.valuesOf(input) ?? input, callUs: this.site.nowUs(), sent };
   }
 
-  async answerTo(open: Open): Promise<TrialResponse> {
+  async answerTo(open: InFlight): Promise<TrialResponse> {
     await this.until(() => open.sent.ended !== null);
     return answerOf(open, this.refusals);
   }
 
   /** Waits for the responses, and then for the work that the requests caused. @param answered called between the two waits */
   async answersTo(
-    open: readonly (Open | undefined)[],
+    open: readonly (InFlight | undefined)[],
     settleMs: number,
     answered?: () => void,
   ): Promise<(TrialResponse | undefined)[]> {
@@ -125,19 +125,15 @@ export class Requester {
 }
 
 function answerOf(
-  { request, operation, input, callUs, sent }: Open,
+  { request, operation, input, callUs, sent }: InFlight,
   refusals: ReadonlyMap<string, number>,
 ): TrialResponse {
   const { answer, atUs } = sent.ended as NonNullable<SentOperation["ended"]>;
   const { result, output = null, error } = answer;
   const fields = fieldsOf(output);
   const isResponse = typeof fields["status"] === "number";
-  const status =
-    result === "ok"
-      ? isResponse
-        ? Number(fields["status"])
-        : 200
-      : Number(/^HTTP (\d+)/.exec(error ?? "")?.[1] ?? 0);
+  const okStatus = isResponse ? Number(fields["status"]) : 200;
+  const status = result === "ok" ? okStatus : Number(/^HTTP (\d+)/.exec(error ?? "")?.[1] ?? 0);
   const body = result === "ok" ? (isResponse && "body" in fields ? (fields["body"] as Data) : output) : error;
   const isAccepted = refusals.has(request.f)
     ? status === refusals.get(request.f)

@@ -2,7 +2,7 @@
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { HoldPoint } from "../../campaign/trials/trials.ts";
 import { holdKindOf, inSequence, type Order } from "./observation.ts";
-import type { Open, Requester } from "./requester.ts";
+import type { InFlight, Requester } from "./requester.ts";
 import type { Site } from "./site.ts";
 
 export interface Trial {
@@ -39,8 +39,8 @@ export async function sendInOrder(
   requester: Requester,
   { requests, order, isApart, settleMs, pauseMs = settleMs, endsAtRefusal, followUp }: Trial,
 ) {
-  const open: (Open | undefined)[] = requests.map(() => undefined);
-  const send = (index: number): Open =>
+  const open: (InFlight | undefined)[] = requests.map(() => undefined);
+  const send = (index: number): InFlight =>
     (open[index] = requester.send(
       requests[index] as PlanOperation,
       index === 0 ? "A" : "B",
@@ -48,7 +48,7 @@ export async function sendInOrder(
     ));
   let isAsOrdered = true;
   let release: (() => void) | undefined;
-  const hold = ({ operation }: Open, { kind, nth, holdMs }: HoldPoint, meanwhile?: () => void): void => {
+  const hold = ({ operation }: InFlight, { kind, nth, holdMs }: HoldPoint, meanwhile?: () => void): void => {
     let count = 0;
     isAsOrdered = false;
     const ofWaits = site.calls.listenToWaits((machine, activity, own) => {

@@ -403,7 +403,7 @@ export class TrialRunner {
   }
 
   /** Waits until the service listens again after a fault. @throws NotReadyError */
-  untilUp(hasGivenUp: () => boolean): Promise<void> {
+  untilUp(hasGivenUp?: () => boolean): Promise<void> {
     return untilListening(this.site, hasGivenUp);
   }
 

@@ -1,5 +1,8 @@
 import { expect, test } from "vitest";
-import { type Attempt, countAttempts } from "../../../sim/services/machine-file/tested/count-attempts.ts";
+import {
+  type OperationTry,
+  countAttempts,
+} from "../../../sim/services/machine-file/tested/count-attempts.ts";
 import { inventoryOf, writesOf } from "../../../sim/services/machine-file/tested/writes.ts";
 import type { Outcome } from "../../../sim/services/workloads/generated-workload.ts";
 
@@ -22,7 +25,7 @@ const labels = new Map(
 /** Only the search for races sends `enter`. */
 const planned = [...labels.keys()].filter((name) => name !== "enter");
 /** On the wire, a body with a password is a sign-in. */
-const accepted = (name: string): Attempt => ({
+const accepted = (name: string): OperationTry => ({
   name,
   isWrite: name !== "users",
   hasResult: true,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from "vitest";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { Effect } from "../../../sim/services/stores/effect.ts";
-import type { Exchange } from "../../../sim/services/trials/scale-out/cluster.ts";
+import type { InstanceReply } from "../../../sim/services/trials/scale-out/cluster.ts";
 import { differencesOf } from "../../../sim/services/trials/scale-out/differences.ts";
 import { countEffects, marksOf, surplusOf } from "../../../sim/services/trials/scale-out/effect-counts.ts";
 import { variablesIn } from "../../../sim/services/trials/scale-out/module-state.ts";
@@ -9,7 +9,7 @@ import type { Played } from "../../../sim/services/trials/scale-out/script.ts";
 
 const request = { id: "read-1", f: "read", client: "A", atMs: 0, key: "k1" };
 const answer = (status: number, body: Data = null, effects: readonly Effect[] = []) =>
-  ({ request, status, isAccepted: status < 400, body, effects }) as Exchange;
+  ({ request, status, isAccepted: status < 400, body, effects }) as InstanceReply;
 const effect = (row: Effect["row"], count = 1, machine = "db"): Effect => ({
   machine,
   table: "t",

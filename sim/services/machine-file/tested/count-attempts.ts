@@ -5,7 +5,7 @@ import { shortened } from "../../../engine/text/shortened.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Inventory } from "./writes.ts";
 
-export interface Attempt {
+export interface OperationTry {
   readonly name: string;
   readonly isWrite: boolean;
   /** Whether the run's history records the operation as successful. */
@@ -27,12 +27,12 @@ const ANSWER_LENGTH_MAX = 120;
 
 /** @param planned the operations that clients choose from */
 export function countAttempts(
-  attempts: readonly Attempt[],
+  attempts: readonly OperationTry[],
   planned: readonly string[],
   { labels, inventory, hide }: Known,
 ): Pick<Tested, "operations" | "worked" | "writes" | "refused"> & { readonly routes: Route[] } {
   const { writes = [], unsent = [], withoutEffect = [], sentAtSignIn = [] } = inventory ?? {};
-  const namesOf = (some: readonly Attempt[]): string[] => some.map(({ name }) => name);
+  const namesOf = (some: readonly OperationTry[]): string[] => some.map(({ name }) => name);
   const labelOf = (name: string): string => labels?.get(name) ?? name;
   const unlisted = attempts.filter(({ name }) => inventory === undefined || labels?.has(name) !== true);
   const accepted = namesOf(attempts.filter(({ hasWorked }) => hasWorked));
@@ -67,7 +67,10 @@ export function countAttempts(
   };
 }
 
-function answerOf({ hasWorked, refused }: Attempt): { readonly status: string; readonly summary: string } {
+function answerOf({ hasWorked, refused }: OperationTry): {
+  readonly status: string;
+  readonly summary: string;
+} {
   if (hasWorked) return { status: "no-effect", summary: "an answer, but no effect was seen" };
   if (typeof refused === "string") return { status: "error", summary: refused };
   return refused?.answer ?? { status: "none", summary: "no answer" };

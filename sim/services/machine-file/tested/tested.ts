@@ -11,7 +11,7 @@ import type { LiveCall } from "../../calls/live-call.ts";
 import { FINAL_ID } from "../../workloads/generated-workload.ts";
 import { blockedIn, type Requests } from "./blocked.ts";
 import { AUDIT, bugKindsOf } from "./bug-kinds.ts";
-import { type Attempt, countAttempts } from "./count-attempts.ts";
+import { type OperationTry, countAttempts } from "./count-attempts.ts";
 import { type ClientRequest, clientRequestOf, hasSignedUp, isAccepted, isJudgedByPath } from "./requests.ts";
 import { isTrialCheck, trialChecksOf } from "../../../campaign/trials/trials.ts";
 import { LOG_IN } from "../../workloads/request-source.ts";
@@ -144,7 +144,7 @@ function withKnownWrites(
   );
 }
 
-function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide"]): Attempt[] {
+function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide"]): OperationTry[] {
   return [...groupBy(requests, ({ call }) => call.request.kind)].map(([kind, all]) => ({
     name: hide(kind),
     isWrite: all.some(({ purpose }) => purpose === "write"),
@@ -155,7 +155,10 @@ function attemptsByKind(requests: readonly ClientRequest[], hide: Requests["hide
 }
 
 /** An operation may return without checking the HTTP status, so it counts as working only if its main request also succeeded. */
-function attemptsByOperation(history: readonly Operation[], requests: readonly ClientRequest[]): Attempt[] {
+function attemptsByOperation(
+  history: readonly Operation[],
+  requests: readonly ClientRequest[],
+): OperationTry[] {
   const byOperation = groupBy(requests, ({ call }) => call.activity);
   return history
     .filter(

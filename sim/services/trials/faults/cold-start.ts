@@ -97,7 +97,7 @@ async function afterColdStart(
   const probe = (): Promise<Probe[]> => sendProbes(context, [requestOf(pair.requests[0])], pair.settleMs);
   async function restart(): Promise<void> {
     await runner.effects.restartPrograms();
-    await runner.untilUp(() => false);
+    await runner.untilUp();
     await runner.effects.take();
   }
   await runner.enter(pair.before.map(requestOf));

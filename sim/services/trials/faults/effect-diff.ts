@@ -160,25 +160,20 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
       ? newCount(whole, row.table) > 0 && newCount(rows, row.table) > newCount(whole, row.table)
       : missing.some((once) => once.table === row.table && once.key === row.key && isMultipleOf(row, once)),
   );
-  const extent =
-    missing.length + extra.length === 0
-      ? "all"
-      : doubled.some(({ isCritical }) => isCritical)
-        ? "more"
-        : isRecorded
-          ? "recorded"
-          : rows.length === 0
-            ? "none"
-            : doubled.length > 0
-              ? "more"
-              : "partial";
+  function extentOf(): EffectDiff["extent"] {
+    if (missing.length + extra.length === 0) return "all";
+    if (doubled.some(({ isCritical }) => isCritical)) return "more";
+    if (isRecorded) return "recorded";
+    if (rows.length === 0) return "none";
+    return doubled.length > 0 ? "more" : "partial";
+  }
   const [unlikeAll, unlikeNone] = [readDifference(outcome, all, notes), readDifference(outcome, none, notes)];
   const stuck = stuckValuesIn(
     [...extra, ...others].filter(({ isOutside }) => !isOutside).map(asContent),
     steps.flatMap((step) => without(step.rows, none.rows).map(asContent)),
     whole.map(asContent),
   );
-  return { extent, rows, missing, extra, doubled, stuck, unlikeAll, unlikeNone };
+  return { extent: extentOf(), rows, missing, extra, doubled, stuck, unlikeAll, unlikeNone };
 }
 
 /** Whether a number changed by a multiple of its usual change, such as a balance that grew by twice the amount. */

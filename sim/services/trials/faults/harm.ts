@@ -38,22 +38,15 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
   const isVisible =
     unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.diff.unlikeNone !== null);
   const seconds = Math.round(attempt.waitedMs / 1000);
-  const state =
-    kind === "twice"
-      ? listed("Twice", doubled)
-      : kind === "unseen"
-        ? []
-        : [
-            ...listed(
-              kind === "wrong-order"
-                ? "Left"
-                : kind === "early-job"
-                  ? "With a slow worker"
-                  : `Left after ${seconds} s`,
-              kind === "wrong-order" ? extra : rows,
-            ),
-            ...listed(kind === "early-job" ? "With a slow commit" : "Missing", missing),
-          ];
+  function rowTexts(): string[] {
+    if (kind === "unseen") return [];
+    if (kind === "twice") return listed("Twice", doubled);
+    if (kind === "wrong-order") return [...listed("Left", extra), ...listed("Missing", missing)];
+    if (kind === "early-job")
+      return [...listed("With a slow worker", rows), ...listed("With a slow commit", missing)];
+    return [...listed(`Left after ${seconds} s`, rows), ...listed("Missing", missing)];
+  }
+  const state = rowTexts();
   if (attempt.outlastsDay === true)
     state.push(
       `${stuckText(stage.diff)}, even a day later. Without the fault, that value is only temporary.`,
@@ -86,12 +79,8 @@ function rowText({ table, key, before, after, isOutside }: Left, counterpart: Le
     .map(([name, value]) => fieldText(name.replace(/^body\./, ""), value));
   if (earlier !== null && !isOutside)
     return `a row of ${table}${fields.length === 0 ? "" : ` that now has ${fields.join(", ")}`} ${earlier}`;
-  const row = isOutside
-    ? table === "mails"
-      ? "a mail"
-      : table
-    : before === null
-      ? `a new row of ${table}`
-      : `row ${key} of ${table}`;
+  const stored = before === null ? `a new row of ${table}` : `row ${key} of ${table}`;
+  const sent = table === "mails" ? "a mail" : table;
+  const row = isOutside ? sent : stored;
   return fields.length === 0 ? row : `${row} with ${fields.join(", ")}`;
 }

@@ -8,7 +8,7 @@ import type { CallPoint } from "../../../campaign/trials/trials.ts";
 import { isEdge, type LiveCall } from "../../calls/live-call.ts";
 import { type Effect, netOf } from "../../stores/effect.ts";
 import { referencesIn } from "../../workloads/request-source.ts";
-import type { Open } from "../requester.ts";
+import type { InFlight } from "../requester.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 import { type TrialResponse, hasHung, inSequence, type Observation } from "../observation.ts";
 import { arm } from "./arm.ts";
@@ -62,13 +62,13 @@ export class OpenTrial {
     return answer;
   }
 
-  send(request: PlanOperation): Open {
+  send(request: PlanOperation): InFlight {
     const open = this.runner.requester.send(request, this.answers.length === 0 ? "A" : "B", 0);
     this.operations.add(open.operation);
     return open;
   }
 
-  async answerTo(open: Open): Promise<TrialResponse> {
+  async answerTo(open: InFlight): Promise<TrialResponse> {
     const { requester } = this.runner;
     const answer = await requester.answerTo(open);
     if (answer.isAccepted) requester.outputs.set(LATEST, answer.output);

@@ -115,16 +115,13 @@ function summaryOf(
       return `${when}${name} ${how}, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
     }
     case "half-done": {
-      const end =
-        again === null
-          ? ""
-          : again.isAccepted
-            ? retry !== null && hasAllTables(retry.diff)
-              ? `, which ${repeat} leaves behind`
-              : `, and ${repeat} does not repair that`
-            : `, and ${repeat} gets ${statusText(again)}`;
+      const accepted =
+        retry !== null && hasAllTables(retry.diff)
+          ? `, which ${repeat} leaves behind`
+          : `, and ${repeat} does not repair that`;
+      const end = again && (again.isAccepted ? accepted : `, and ${repeat} gets ${statusText(again)}`);
       const how = stage.diff.extent === "recorded" ? "records a failure, but keeps" : "leaves only";
-      return `${when}${name} ${how} a part of its effect (${tablesOf(rows)})${end}.`;
+      return `${when}${name} ${how} a part of its effect (${tablesOf(rows)})${end ?? ""}.`;
     }
     case "repaired":
       return `${when}${name} leaves only a part of its effect (${tablesOf(rows)}), until it is retried.`;

@@ -10,7 +10,7 @@ import type { TrialResponse, Observation } from "../observation.ts";
 import type { Outcome } from "../outcome.ts";
 import { columnName, type Difference, differencesOf } from "../races/differences.ts";
 import { RULES } from "../races/rules.ts";
-import type { Open } from "../requester.ts";
+import type { InFlight } from "../requester.ts";
 import {
   reported,
   settingText,
@@ -79,10 +79,10 @@ function observe(
   const point = typeof order === "string" ? undefined : order;
   const runUs = (2 * job.runMs + holdMs) * 1000;
   return inJobTrial(runner, job, state, async (trial) => {
-    let open = undefined as Open | undefined;
+    let open = undefined as InFlight | undefined;
     let held: LiveCall | undefined;
     let stop: (() => void) | undefined;
-    const send = (): Open => (open ??= trial.send(requestOf(pair.requests[0])));
+    const send = (): InFlight => (open ??= trial.send(requestOf(pair.requests[0])));
     function onStart(): void {
       const freeUs = order === "request first" || point?.isLate === false ? send().callUs + holdMs * 1000 : 0;
       /** Counts calls per machine, since all replicas run the job at once and each must be held back. */

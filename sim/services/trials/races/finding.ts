@@ -109,20 +109,12 @@ function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: TrialR
   const { order, crash } = race.observation;
   const answers = answersOf(race.observation);
   const [a, b = a] = answers as [TrialResponse, TrialResponse?];
-  const both =
-    order.kind === "burst"
-      ? `${order.count} ${nameOf(a)} at once`
-      : order.kind === "delay"
-        ? `${nameOf(a)} with one slow call`
-        : nameOf(a) === nameOf(b)
-          ? `Two ${nameOf(a)}`
-          : `${nameOf(a)} and ${nameOf(b)}`;
-  const got =
-    order.kind === "delay"
-      ? `got ${a.status}`
-      : a.status === b.status
-        ? `both got ${statusText(a)}`
-        : `got ${statusText(a)} and ${statusText(b)}`;
+  let both = nameOf(a) === nameOf(b) ? `Two ${nameOf(a)}` : `${nameOf(a)} and ${nameOf(b)}`;
+  if (order.kind === "burst") both = `${order.count} ${nameOf(a)} at once`;
+  if (order.kind === "delay") both = `${nameOf(a)} with one slow call`;
+  const bothGot =
+    a.status === b.status ? `both got ${statusText(a)}` : `got ${statusText(a)} and ${statusText(b)}`;
+  const got = order.kind === "delay" ? `got ${a.status}` : bothGot;
   const overlap = order.kind === "overlap" ? `${both} overlap` : both;
   const failed = answers.filter(hasFailed);
   const failures = `${failed.length === 1 ? "one" : failed.length} got ${statusText(failed[0] ?? a)}`;

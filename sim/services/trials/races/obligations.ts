@@ -48,7 +48,7 @@ function isReadFirst({ calls }: Candidate, row: TouchedRow): boolean {
 }
 
 /** Whether the write reads each row before changing it, so that `meetObligations` finds all of its competing requests. */
-export function owesEveryRow(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
+export function readsEveryRowFirst(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
   const rows = [...of.rows.values()].filter(({ effect }) => !isIgnored(effect.table));
   return (
     !of.isRemembered && rows.length > 0 && rows.every((row) => isReadFirst(of, row) && row.origins.length > 0)

@@ -15,7 +15,7 @@ import { conflict, ordersOf } from "../orders.ts";
 import { isRepeat } from "../repeated-requests.ts";
 import type { Survey } from "../survey.ts";
 import { type Candidate, hasEffect, referencesOf, singleNumberChanges, type Surveyed } from "../surveyed.ts";
-import { meetObligations, type Obligation, owesEveryRow, type RivalOptions } from "./obligations.ts";
+import { meetObligations, type Obligation, readsEveryRowFirst, type RivalOptions } from "./obligations.ts";
 import { readsOfOwners } from "./owned-data.ts";
 import { findRival } from "./stored-fields.ts";
 import { meetReadObligations } from "./write-skew.ts";
@@ -168,7 +168,7 @@ export class PairList {
     if (owners !== null) add(...owners, { isPrivate: true });
     if (!hasEffect(of)) return;
     add(of, await survey.variant(of, { user, owner: user }));
-    if (!owesEveryRow(of, this.options.isIgnored)) add(of, await survey.variant(of, { user }));
+    if (!readsEveryRowFirst(of, this.options.isIgnored)) add(of, await survey.variant(of, { user }));
   }
 
   private withoutLogs(candidate: Candidate): Candidate {

@@ -7,7 +7,7 @@ import type { TrialResponse } from "../observation.ts";
 import type { Site, Size } from "../site.ts";
 import type { TrialRunner } from "../trial-runner.ts";
 
-export interface Exchange extends TrialResponse {
+export interface InstanceReply extends TrialResponse {
   /** The machine that received the request. */
   readonly instance: string;
   readonly effects: readonly Effect[];
@@ -26,7 +26,7 @@ export class Cluster {
   /** Whether one instance or all are running. Null before the first `begin`. */
   size: Size | null = null;
   /** The connected clients that listen for pushes, by operation name. */
-  readonly listeners = new Map<string, Exchange>();
+  readonly listeners = new Map<string, InstanceReply>();
   private isTraced = false;
   private effects: Effect[] = [];
 
@@ -59,7 +59,7 @@ export class Cluster {
     if (this.size !== size) {
       this.size = size;
       await site.scale(size);
-      await runner.untilUp(() => false);
+      await runner.untilUp();
     }
     await runner.effects.take();
     runner.isFresh = false;
@@ -90,11 +90,11 @@ export class Cluster {
   }
 
   /** @param instance the zero-based instance index, ignored if only one instance is running */
-  read(request: PlanOperation, instance: number): Promise<Exchange> {
+  read(request: PlanOperation, instance: number): Promise<InstanceReply> {
     return this.ask(request, "reader", instance);
   }
 
-  async write(request: PlanOperation, instance: number, settleMs = 0): Promise<Exchange> {
+  async write(request: PlanOperation, instance: number, settleMs = 0): Promise<InstanceReply> {
     await this.wait(0);
     const answer = await this.ask(request, instance === 0 ? "A" : "B", instance);
     if (answer.isAccepted) this.runner.requester.outputs.set(request.id, answer.output);
@@ -108,7 +108,7 @@ export class Cluster {
     return effects;
   }
 
-  private async ask(request: PlanOperation, client: string, wanted: number): Promise<Exchange> {
+  private async ask(request: PlanOperation, client: string, wanted: number): Promise<InstanceReply> {
     const [{ requester }, { machines }] = [this.runner, this.site];
     const instance = this.size === "one" ? 0 : wanted % machines.length;
     const coverage = () => (this.isTraced ? (this.site.coverage?.() ?? []) : []);
@@ -123,7 +123,10 @@ export class Cluster {
   }
 }
 
-function linesBetween(before: readonly FileCoverage[], after: readonly FileCoverage[]): Exchange["lines"] {
+function linesBetween(
+  before: readonly FileCoverage[],
+  after: readonly FileCoverage[],
+): InstanceReply["lines"] {
   const earlier = new Map(before.map(({ file, counts }) => [file, counts]));
   return new Map(
     after.flatMap(({ file, points, counts }) => {

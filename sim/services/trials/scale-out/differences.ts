@@ -1,6 +1,6 @@
 /** Compares a request sequence on two instances with the same sequence on one instance. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import type { Exchange } from "./cluster.ts";
+import type { InstanceReply } from "./cluster.ts";
 import { isPush, pushName, type Surplus, surplusOf } from "./effect-counts.ts";
 import type { Played, Reading } from "./script.ts";
 import { differingFields, staleFields } from "./views.ts";
@@ -12,17 +12,17 @@ export interface OtherAnswer {
   readonly after: number;
   readonly instance: number;
   readonly isRead: boolean;
-  readonly got: Exchange;
-  readonly expected: Exchange;
+  readonly got: InstanceReply;
+  readonly expected: InstanceReply;
 }
 
 export interface StaleRead {
   readonly rule: "stale-replica";
   readonly instance: number;
   readonly fields: readonly string[];
-  readonly got: Exchange;
+  readonly got: InstanceReply;
   /** The other instance's response. */
-  readonly expected: Exchange;
+  readonly expected: InstanceReply;
 }
 
 export interface LostPush {
@@ -54,7 +54,7 @@ export function differencesOf(
   const [write] = all.writes.flatMap((got, after) =>
     otherAnswer({
       got,
-      expected: one.writes[after] as Exchange,
+      expected: one.writes[after] as InstanceReply,
       after,
       instance: instanceOf(after),
       isRead: false,
@@ -70,10 +70,10 @@ export function differencesOf(
 }
 
 /** Ranks redirects between rejection and success, since a website rejects a request by redirecting to its login page. */
-const rankOf = ({ isAccepted, status }: Exchange): number =>
+const rankOf = ({ isAccepted, status }: InstanceReply): number =>
   !isAccepted ? 0 : status >= 300 && status < 400 ? 1 : 2;
 
-export const isAnsweredAlike = (a: Exchange, b: Exchange): boolean => rankOf(a) === rankOf(b);
+export const isAnsweredAlike = (a: InstanceReply, b: InstanceReply): boolean => rankOf(a) === rankOf(b);
 
 function otherAnswer(facts: Omit<OtherAnswer, "rule">): OtherAnswer[] {
   const more = rankOf(facts.got) - rankOf(facts.expected);
@@ -87,7 +87,7 @@ function differencesIn(alone: Reading, { before, after: answers }: Reading, afte
     otherAnswer({ got, expected, after, instance, isRead: true }),
   );
   const stale = answers.flatMap((now, instance): StaleRead[] => {
-    const [earlier, other] = [before[instance], answers[1 - instance] as Exchange];
+    const [earlier, other] = [before[instance], answers[1 - instance] as InstanceReply];
     const fields = earlier ? staleFields(changedFields(alone), { before: earlier, now, other }) : [];
     return fields.length === 0
       ? []

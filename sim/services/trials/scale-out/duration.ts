@@ -1,5 +1,5 @@
 /** Reproduces a difference between instances on a fresh system, and measures how long it lasts. */
-import type { Exchange } from "./cluster.ts";
+import type { InstanceReply } from "./cluster.ts";
 import {
   type Difference,
   isAnsweredAlike,
@@ -94,12 +94,12 @@ async function ofRead(
   const { cluster, runner } = context;
   const played = await replay(context, script, script.main + 1);
   const reading = readingOf(played, request);
-  const before = reading.before[instance] as Exchange;
+  const before = reading.before[instance] as InstanceReply;
   if (reading.after.length === 0) return null;
-  let [now, other] = [reading.after[instance], reading.after[1 - instance]] as [Exchange, Exchange];
+  let [now, other] = [reading.after[instance], reading.after[1 - instance]] as [InstanceReply, InstanceReply];
   let stale = staleFields(fields, { before, now, other });
   if (stale.length === 0) return null;
-  const differ = (a: Exchange, b: Exchange): boolean =>
+  const differ = (a: InstanceReply, b: InstanceReply): boolean =>
     differingFields(a, b).some((name) => stale.includes(name));
   const isCount =
     areNumbers(stale, other) &&
@@ -119,7 +119,7 @@ async function ofRead(
     const known =
       readingOf(await replay(context, script, script.main + 1), request).after[1 - instance] ?? other;
     await runner.effects.restartPrograms();
-    await runner.untilUp(() => false);
+    await runner.untilUp();
     if (differ(known, await cluster.read(request, 1 - instance))) return { ...duration, end: "counter" };
   }
   return duration.end === "heals" ? { ...duration, end: "expires" } : duration;

@@ -4,7 +4,7 @@ import { type Effect, netOf } from "../../stores/effect.ts";
 import { isDistinctive } from "../aliases.ts";
 import { changedRows } from "../evidence.ts";
 import { insertsIn, isTime, leavesOf } from "../outcome.ts";
-import type { Exchange } from "./cluster.ts";
+import type { InstanceReply } from "./cluster.ts";
 
 /** Maps each value that a request sent, and the id of each row that it wrote, to the request's index and the value's path. */
 export type Marks = ReadonlyMap<string, string>;
@@ -29,7 +29,7 @@ export interface Surplus extends EffectCount {
 export const isPush = ({ machine }: Effect): boolean => machine === CLIENTS;
 
 /** @param isOwn whether the request caused an effect, rather than a timer that fired meanwhile */
-export function marksOf<Write extends Pick<Exchange, "input" | "effects">>(
+export function marksOf<Write extends Pick<InstanceReply, "input" | "effects">>(
   writes: readonly Write[],
   isOwn: (effect: Effect, write: Write) => boolean,
 ): Marks {

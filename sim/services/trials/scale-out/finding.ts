@@ -8,7 +8,7 @@ import { MISSING } from "../outcome.ts";
 import { settingText, type TrialFinding, trialFinding } from "../results.ts";
 import { VALUE_LENGTH_MAX, withoutMiddle, withoutSharedItems } from "../steps.ts";
 import type { TrialContext } from "../trial-context.ts";
-import type { Exchange } from "./cluster.ts";
+import type { InstanceReply } from "./cluster.ts";
 import { causeOf, type Difference, type StaleRead } from "./differences.ts";
 import type { Duration } from "./duration.ts";
 import { JOBS } from "./sequences.ts";
@@ -20,8 +20,8 @@ export interface Scene {
   /** All calls since the programs started. */
   readonly calls: readonly LiveCall[];
   readonly before: readonly PlanOperation[];
-  readonly listeners: readonly Exchange[];
-  readonly writes: readonly Exchange[];
+  readonly listeners: readonly InstanceReply[];
+  readonly writes: readonly InstanceReply[];
   /** The index in `writes` of the request under test. Null when testing jobs. */
   readonly main: number | null;
   /** Set if the request under test is itself a read, so it cannot have caused the difference. */
@@ -60,7 +60,7 @@ export function findingOf(
   const { writes, main, before } = scene;
   const exchanges = exchangesOf(scene, difference);
   const { source, note } = whereaboutsOf(context, scene.calls, exchanges, difference);
-  const name = main === null ? JOBS : labelOf((writes[main] as Exchange).request.f);
+  const name = main === null ? JOBS : labelOf((writes[main] as InstanceReply).request.f);
   const ignored =
     "table" in difference
       ? difference.table
@@ -95,9 +95,9 @@ export function findingOf(
 }
 
 /** The requests that lead to the difference, and the request that shows it. */
-function exchangesOf({ writes, main, listeners, onlyReads }: Scene, difference: Difference): Exchange[] {
+function exchangesOf({ writes, main, listeners, onlyReads }: Scene, difference: Difference): InstanceReply[] {
   if (main === null) return [...writes];
-  const own = writes[main] as Exchange;
+  const own = writes[main] as InstanceReply;
   if (difference.rule === "repeated-by-replica") return writes.slice(main, main + 2);
   if (difference.rule === "lost-push") return [...listeners, own];
   if (difference.rule === "stale-replica") return [own, difference.expected, difference.got];
@@ -127,7 +127,7 @@ function summaryOf(
   difference: Difference,
   duration: Duration,
 ): string {
-  const own = writes[main ?? 0] as Exchange;
+  const own = writes[main ?? 0] as InstanceReply;
   const after = `After ${labelOf(own.request.f)} on ${own.instance}`;
   if (difference.rule === "repeated-by-replica") {
     const { table, field, amount, expected } = difference;
@@ -154,15 +154,15 @@ function summaryOf(
 /** Describes the differing values. Hides secrets first, while they can still be recognized by field name and full value. */
 function valuesOf({ secrets }: TrialContext, { fields, got, expected }: StaleRead): string[] {
   const [stale, fresh] = [got, expected].map((each) => ({ ...each, body: secrets.hideIn(each.body) })) as [
-    Exchange,
-    Exchange,
+    InstanceReply,
+    InstanceReply,
   ];
   const short = (text = ""): string => shortened(text, VALUE_LENGTH_MAX);
   return differingFields(stale, fresh)
     .filter((name) => fields.includes(name))
     .slice(0, 2)
     .map((name) => {
-      const valueIn = (each: Exchange): string => viewOf(each).get(name) ?? MISSING;
+      const valueIn = (each: InstanceReply): string => viewOf(each).get(name) ?? MISSING;
       const values = withoutSharedItems({ got: valueIn(stale), expected: [valueIn(fresh)] });
       return `On ${expected.instance}, ${short(name)} is ${short(values.expected[0])}; on ${got.instance} it is ${short(values.got)}.`;
     });

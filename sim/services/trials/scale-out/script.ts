@@ -9,7 +9,7 @@ import { lastNameOf, leavesOf } from "../outcome.ts";
 import type { Size } from "../site.ts";
 import { referencesOf } from "../surveyed.ts";
 import type { TrialContext } from "../trial-context.ts";
-import type { Cluster, Exchange } from "./cluster.ts";
+import type { Cluster, InstanceReply } from "./cluster.ts";
 import { countEffects, type EffectCounts, type Marks, marksOf } from "./effect-counts.ts";
 
 export interface ScaleOutContext extends TrialContext {
@@ -36,12 +36,12 @@ export interface Script extends Pick<TrialPair, "settleMs" | "restarts"> {
 /** Each instance's responses to one read. `before` is empty for a resource that the request under test creates. */
 export interface Reading {
   readonly request: PlanOperation;
-  readonly before: Exchange[];
-  readonly after: Exchange[];
+  readonly before: InstanceReply[];
+  readonly after: InstanceReply[];
 }
 
 export interface Played {
-  readonly writes: readonly Exchange[];
+  readonly writes: readonly InstanceReply[];
   readonly readings: readonly Reading[];
   readonly marks: Marks;
   readonly counts: EffectCounts;
@@ -76,7 +76,7 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
   await cluster.begin(size, script.before);
   await cluster.connect(script.listeners);
   const readings = script.reads.map((request): Reading => ({ request, before: [], after: [] }));
-  const writes: Exchange[] = [];
+  const writes: InstanceReply[] = [];
   runner.requester.outputs.delete(LATEST);
   for (const [at, { request, instance }] of script.writes.entries()) {
     const own = at === script.main ? readings : [];
@@ -116,8 +116,8 @@ export const isShared = (
 
 export function counted(
   context: ScaleOutContext,
-  writes: readonly Exchange[],
-  reads: readonly Exchange[],
+  writes: readonly InstanceReply[],
+  reads: readonly InstanceReply[],
   effects: readonly Effect[],
 ): Pick<Played, "marks" | "counts"> {
   const operations = new Set(writes.map(({ operation }) => operation));

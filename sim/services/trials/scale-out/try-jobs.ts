@@ -2,7 +2,7 @@
 import type { Effect } from "../../stores/effect.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
 import type { Size } from "../site.ts";
-import type { Exchange } from "./cluster.ts";
+import type { InstanceReply } from "./cluster.ts";
 import { causeOf } from "./differences.ts";
 import { carries, surplusOf } from "./effect-counts.ts";
 import { findingOf } from "./finding.ts";
@@ -83,7 +83,7 @@ async function watchJobs(
   runner.requireRestart();
   await cluster.begin(size, script.before, fromUs);
   runner.requireRestart();
-  const [writes, reads]: [Exchange[], Exchange[]] = [[], []];
+  const [writes, reads]: [InstanceReply[], InstanceReply[]] = [[], []];
   for (const { request } of script.writes.slice(0, script.main)) writes.push(await cluster.write(request, 0));
   for (const request of script.reads) reads.push(await cluster.read(request, 0));
   const [sentUs, eventCount] = [site.nowUs(), site.eventCount()];
@@ -103,7 +103,7 @@ async function idleEffects({ runner }: ScaleOutContext, like: Span): Promise<Eff
   const { site } = runner;
   const { fromUs, toUs } = onAnotherDay(like, site.nowUs());
   await runner.effects.reboot(fromUs);
-  await runner.untilUp(() => false);
+  await runner.untilUp();
   await runner.effects.take();
   return runner.idle(Math.max(0, toUs - site.nowUs()) / 1000);
 }

@@ -7,7 +7,7 @@ import { basename } from "../../nodejs/host/paths.ts";
 import { writesTo } from "../faults/points.ts";
 import { sentCallOf } from "../observation.ts";
 import type { TrialContext } from "../trial-context.ts";
-import type { Exchange } from "./cluster.ts";
+import type { InstanceReply } from "./cluster.ts";
 import type { Difference } from "./differences.ts";
 import { variablesOf } from "./module-state.ts";
 
@@ -27,7 +27,7 @@ const at = (place: Place | undefined): string => (place ? ` at ${basename(place.
 export function whereaboutsOf(
   { secrets }: TrialContext,
   calls: readonly LiveCall[],
-  exchanges: readonly Exchange[],
+  exchanges: readonly InstanceReply[],
   difference: Difference,
 ): Whereabouts {
   const sourceOf = (call: LiveCall | undefined) =>
@@ -37,7 +37,7 @@ export function whereaboutsOf(
     const [source, instances] = [sourceOf(own.at(-1)), [...new Set(own.map(({ from }) => from))].sort()];
     return { source, ...(instances.length > 1 && { note: `${listed(instances)} each do it${at(source)}.` }) };
   }
-  const last = exchanges.at(-1) as Exchange;
+  const last = exchanges.at(-1) as InstanceReply;
   const own = calls.filter(({ activity }) => activity === last.operation);
   const load = difference.rule === "lost-push" ? undefined : lastLoad(calls, own, exchanges);
   const served = own.find(({ from }) => from === CLIENTS)?.servedAt?.[0];
@@ -70,9 +70,9 @@ export function whereaboutsOf(
 function lastLoad(
   calls: readonly LiveCall[],
   own: readonly LiveCall[],
-  exchanges: readonly Exchange[],
+  exchanges: readonly InstanceReply[],
 ): LiveCall | undefined {
-  const { instance } = exchanges.at(-1) as Exchange;
+  const { instance } = exchanges.at(-1) as InstanceReply;
   const others = new Set(
     exchanges.filter((each) => each.instance !== instance).map(({ operation }) => operation),
   );
