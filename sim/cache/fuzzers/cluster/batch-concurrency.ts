@@ -4,9 +4,10 @@ import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/ap
 import { withOwnCluster } from "../harness/machine-cluster.ts";
 import { within } from "../harness/deadlines.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
-import { POLICIES } from "../harness/timed-cluster.ts";
 
 const KEYS = keysOf(24);
+/** Saved plans depend on this order, which differs from that of the shared list. */
+const POLICIES = ["abd", "quorum", "async-primary", "paxos"] as const;
 /** Concurrency limits to try. Undefined selects the default. */
 const LIMITS = [undefined, 1, 2, 5] as const;
 const USUAL = 16;
