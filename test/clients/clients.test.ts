@@ -57,7 +57,7 @@ const CLIENTS: Readonly<
 
 // PGlite, as a program, takes long to start. `calls.test.ts` has `pg` too.
 test.each(Object.entries(CLIENTS).filter(([, [server]]) => isFull || server !== "postgres.mjs"))(
-  "%s",
+  "%s: the client prints the expected output, and a second run is identical",
   async (_name, [server, client, ...texts]) => {
     const programs = { client: await load(client), server: await load(server) };
     const first = await runOnce(programs);
@@ -66,7 +66,7 @@ test.each(Object.entries(CLIENTS).filter(([, [server]]) => isFull || server !== 
   },
 );
 
-test("express, fastify, hono, koa and NestJS answer axios, got, undici, ws and fetch", async () => {
+test("express, fastify, hono, koa and NestJS serve axios, got, undici, ws and fetch repeatably", async () => {
   const programs = { shop: await load("frameworks.ts") };
   const first = await runOnce(programs);
   expect(first.texts[0]?.replace(/\{"level".*/, "")).toMatchInlineSnapshot(`
@@ -93,7 +93,7 @@ test.each([
   expect(await runOnce(programs)).toEqual(first);
 });
 
-test("password hashes that are remembered give the same run, in the same order and time", async () => {
+test("a second run reuses cached password hashes and is identical to the first", async () => {
   const programs = { app: await load("password-hashes.mjs") };
   const computed = vi.spyOn(memo, "set");
   onTestFinished(() => computed.mockRestore());
@@ -112,7 +112,7 @@ test("password hashes that are remembered give the same run, in the same order a
   expect(computed).not.toHaveBeenCalled();
 });
 
-test("addons compute in order, in no time and repeatably; one that stores is refused when it is called", async () => {
+test("native addons run repeatably in zero virtual time, and a storage addon throws when called", async () => {
   const programs = { app: await load("addons.mjs") };
   const first = await runOnce(programs);
   expect(first.texts[0]).toMatch(/^\[ 8, 4 \] true true\nwebp 5 true 0 ms\n/);

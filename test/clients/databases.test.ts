@@ -32,10 +32,13 @@ async function perform(
 }
 
 // Two runs rarely show the real counter in anything else.
-test.runIf(process.arch === "x64")("MongoDB does not measure time by the CPU's counter", async () => {
-  const [, times] = await perform("mongodb", ["transfer", "engineTimes"]);
-  expect(Object.keys(times as object).length).toBeGreaterThan(10);
-});
+test.runIf(process.arch === "x64")(
+  "MongoDB reports its storage engine's timings in a simulated run on x64",
+  async () => {
+    const [, times] = await perform("mongodb", ["transfer", "engineTimes"]);
+    expect(Object.keys(times as object).length).toBeGreaterThan(10);
+  },
+);
 
 describe.each([
   ["mysql", "ER_LOCK_DEADLOCK"],
@@ -57,7 +60,7 @@ describe.each([
   });
 });
 
-test("MySQL sleeps and times out in virtual time, and creates the database of a login", async () => {
+test("MySQL sleeps and times out in virtual time, and creates the database named at login", async () => {
   const [time, , blocked] = await perform("mysql", ["time", "abandon", "transfer"]);
   expect(time).toEqual(["other", "2026-01-01T00:00:00.000Z", 500]);
   expect(blocked).toContain("Lock wait timeout exceeded");

@@ -14,7 +14,7 @@ const systemWith = (name: string): string =>
   );
 
 test.each(["with-jest.cjs", "with-vitest.mjs"])(
-  "%s is a workload that repeats, and raises no false alarm",
+  "the test suite %s runs repeatably as a workload, with no false violation",
   async (name) => {
     const { plan, options } = await drawn(systemWith(name), "aimed-faults");
     expect(options.system.notes).toEqual([

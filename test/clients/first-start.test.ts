@@ -22,7 +22,7 @@ const SERVER = `const client = require("node:module").createRequire(${JSON.strin
   }).listen(80);
 })();`;
 
-test.runIf(isFull)("MySQL and MongoDB go on from a first start", async () => {
+test.runIf(isFull)("a service can query MySQL and MongoDB right after their first start", async () => {
   fileOf("server.cjs", SERVER);
   const file = fileOf(
     "api.sim.mjs",

@@ -31,14 +31,17 @@ test.runIf(isFull)(
   },
 );
 
-test.runIf(isFull)("it wakes a tenth as often as in a plan from before the rule", async () => {
-  const call = { f: "heartbeats", seconds: 60 };
-  const outcome = defined((await callTwice(FILE, call)).first.outcome);
-  const before = defined((await callTwice(FILE, { ...call, without: "idle-sleep" })).first.outcome);
-  expect(before.record.history).toMatchObject([{ output: [10, 20, 30, 40, 50] }]);
-  // The driver's pool has a timer of its own, every 100 ms.
-  const poolCount = 10 * call.seconds;
-  expect(outcome.statistics.eventCount - poolCount).toBeLessThan(
-    (before.statistics.eventCount - poolCount) / 10,
-  );
-});
+test.runIf(isFull)(
+  "idle MongoDB causes under a tenth of the events that it does without the idle-sleep rule",
+  async () => {
+    const call = { f: "heartbeats", seconds: 60 };
+    const outcome = defined((await callTwice(FILE, call)).first.outcome);
+    const before = defined((await callTwice(FILE, { ...call, without: "idle-sleep" })).first.outcome);
+    expect(before.record.history).toMatchObject([{ output: [10, 20, 30, 40, 50] }]);
+    // The driver's pool has a timer of its own, every 100 ms.
+    const poolCount = 10 * call.seconds;
+    expect(outcome.statistics.eventCount - poolCount).toBeLessThan(
+      (before.statistics.eventCount - poolCount) / 10,
+    );
+  },
+);

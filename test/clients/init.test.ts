@@ -31,7 +31,7 @@ test.each(
   expect(stdout).toContain("1 of 1 operations succeed");
 });
 
-test("init adds the database, the migrations, the provider and the login that a program needs", async () => {
+test("init adds the database, migrations, external service and login that a program needs", async () => {
   const { code, stdout, text } = await init({
     "package.json": {
       name: "shop",
@@ -70,7 +70,7 @@ test("init adds the database, the migrations, the provider and the login that a 
   expect(code).toBe(0);
 });
 
-test("init finds where the routes of a description are mounted", async () => {
+test("init finds the base path under which the routes of an OpenAPI file are mounted", async () => {
   const { text } = await init({
     "docs/openapi.yaml": "openapi: 3.0.0\npaths: { /notes: { get: {} } }",
     "server.js": 'require("express")().get("/api/notes", (q, r) => r.json([])).listen(80);',
@@ -84,23 +84,26 @@ test("init says why a program does not start", async () => {
   expect(code).toBe(1);
 });
 
-test.runIf(isFull)("init gives MySQL a folder of migrations, and MongoDB the user of Compose", async () => {
-  const { stdout } = await init({
-    "compose.yaml":
-      "services: { mongo: { image: mongo, environment: [MONGO_INITDB_ROOT_USERNAME=ann, MONGO_INITDB_ROOT_PASSWORD=pw] } }",
-    ".env.example": "SQL=mysql://root@localhost/shop",
-    "migrations/1.sql":
-      "create table a (`id` serial AUTO_INCREMENT);--> statement-breakpoint\ncreate table b (id int);\n-- migrate:down\ndrop table b;",
-    "server.js": `const sql = require("mysql2/promise").createPool(process.env.SQL);
+test.runIf(isFull)(
+  "init applies a migrations folder to MySQL, and creates the MongoDB user from compose.yaml",
+  async () => {
+    const { stdout } = await init({
+      "compose.yaml":
+        "services: { mongo: { image: mongo, environment: [MONGO_INITDB_ROOT_USERNAME=ann, MONGO_INITDB_ROOT_PASSWORD=pw] } }",
+      ".env.example": "SQL=mysql://root@localhost/shop",
+      "migrations/1.sql":
+        "create table a (`id` serial AUTO_INCREMENT);--> statement-breakpoint\ncreate table b (id int);\n-- migrate:down\ndrop table b;",
+      "server.js": `const sql = require("mysql2/promise").createPool(process.env.SQL);
       const mongo = new (require("mongodb").MongoClient)("mongodb://ann:pw@mongo");
       require("express")()
         .get("/sql", async (q, r) => r.json((await sql.query("select * from a, b"))[0]))
         .get("/mongo", async (q, r) => r.json(await mongo.db().collection("a").findOne())).listen(80);`,
-  });
-  expect(stdout).toContain("2 of 2 operations succeed");
-});
+    });
+    expect(stdout).toContain("2 of 2 operations succeed");
+  },
+);
 
-test("init shows the error behind a 500, also without a stack, and offers a collection", async () => {
+test("init shows the error behind a 500, even without a stack, and suggests a Postman collection", async () => {
   const { stdout } = await init({
     "test/api.json": {
       item: [],
@@ -119,7 +122,7 @@ test("init shows the error behind a 500, also without a stack, and offers a coll
 });
 
 test.runIf(isFull)(
-  "init blames no template, and completes its stub with a description that a package serves",
+  "a second init replaces its unedited stub with the OpenAPI document that a package serves",
   async () => {
     const cwd = projectOf({
       "package.json": { name: "shop" },
@@ -143,7 +146,7 @@ test.runIf(isFull)(
   },
 );
 
-test.runIf(isFull)("init keeps the seed when it takes another folder of migrations", async () => {
+test.runIf(isFull)("init keeps the seed script when it falls back to another migrations folder", async () => {
   const { text, stdout } = await init({
     "package.json": { name: "shop", scripts: { start: "node server.js", seed: "node seed.js" } },
     ".env.example": "DATABASE_URL=postgres://a:b@localhost/app",
@@ -157,7 +160,7 @@ test.runIf(isFull)("init keeps the seed when it takes another folder of migratio
   expect(stdout).toContain("migrations is not used: ");
 });
 
-test("what reaches the database tells an accepted form from a refused one, and a write from a search", async () => {
+test("init uses database writes to detect rejected forms and POST routes with no effect", async () => {
   const { stdout } = await init({
     ".env.example": "DATABASE_URL=postgres://a:b@localhost/app",
     "migrations/1.sql": "create table cards (credit_limit int); create table visits (a int);",
@@ -175,7 +178,7 @@ test("what reaches the database tells an accepted form from a refused one, and a
 });
 
 test.runIf(isFull)(
-  "init learns the required fields of a Mongoose model, also if the answer hides them",
+  "init learns the required fields of a Mongoose model even if the 400 response omits them",
   async () => {
     const { text } = await init({
       "server.js": `const express = require("express");
@@ -187,7 +190,7 @@ test.runIf(isFull)(
   },
 );
 
-test("init makes up a password, but no file with one", async () => {
+test("init generates POSTGRES_PASSWORD but does not set POSTGRES_PASSWORD_FILE", async () => {
   const { text, code } = await init({
     "server.js": `const { POSTGRES_PASSWORD: plain, POSTGRES_PASSWORD_FILE: file } = process.env;
       (file ? require("fs").readFileSync(file, "utf8") : plain).trim();
@@ -299,7 +302,7 @@ test.each(
     ],
     3,
   ),
-)("init signs in as the administrator whose password a seed hashes: %s", async (_, url, files) => {
+)("init signs in as the administrator whose password the seed script hashes: %s", async (_, url, files) => {
   const scripts =
     url === undefined
       ? { start: "node seed.js && node server.js" }

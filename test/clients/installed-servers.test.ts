@@ -40,7 +40,7 @@ function generatePrisma(): void {
 }
 
 test.runIf(isFull)(
-  "Prisma loses an update at READ COMMITTED, and is refused at REPEATABLE READ",
+  "Prisma loses an update at READ COMMITTED, and fails with P2034 at REPEATABLE READ",
   async () => {
     generatePrisma();
     const race = (input: string) => outputOf(`${FOLDER}/prisma/accounts.sim.mjs`, { f: "race", input });
@@ -49,7 +49,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a query that Prisma sends in the next tick has its own line, also after an asynchronous middleware", async () => {
+test("a deferred Prisma query is attributed to its source line, even after an async middleware", async () => {
   generatePrisma();
   const policy = `${FOLDER}/prisma/middleware.sim.mjs`;
   const registry = { systems: [await loadServices(policy)], invariants: [] };
@@ -62,7 +62,7 @@ test("a query that Prisma sends in the next tick has its own line, also after an
 });
 
 test.runIf(isFull)(
-  "the example of a job queue pays twice after a stall, and its repair does not",
+  "the job-queue example pays twice after a stall, and its fixed variant does not",
   async () => {
     // Here it finds BullMQ.
     const folder = mkdtempSync(`${FOLDER}/job-queue-`);

@@ -74,7 +74,7 @@ test("simTest works in Jest, from CommonJS and from ES modules", async () => {
   });
 });
 
-test("simulate says what to use instead of Jest, from CommonJS and from ES modules", async () => {
+test("simulate() under Jest says to use node:test, from CommonJS and from ES modules", async () => {
   const body = `test("script", () => simulate({}, () => {}));`;
   const cwd = projectWith({
     "package.json": "{}",

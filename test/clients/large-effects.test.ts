@@ -59,7 +59,7 @@ const SCHEMA = `${ordersSql(ROW_COUNT, NOTE_BYTES)};
   create procedure wipe() truncate \`no-key\``;
 
 test.runIf(isFull)(
-  "MySQL: effects follow cascades, TRUNCATE, tables without a key, and open transactions",
+  "MySQL: change capture covers cascades, TRUNCATE, keyless tables and open transactions",
   () =>
     withRunningStore(storeFile("sql"), async (running) => {
       const rowsOf = async (sql: string) => (await running.call("run", sql)) as Effect["row"][];
@@ -95,7 +95,7 @@ test.runIf(isFull)(
 const periodOf = (type: string): string =>
   `, since ${type} as row start invisible, until ${type} as row end invisible, period for system_time (since, until)`;
 
-test("MariaDB: effects cover system-versioned tables and changes that keep the checksum", () =>
+test("MariaDB: change capture covers system-versioned tables and changes that keep the checksum", () =>
   withRunningStore(storeFile("sql"), async (running) => {
     const rowsOf = async (sql: string) => (await running.call("run", sql)) as Effect["row"][];
     const definitions = {
@@ -152,7 +152,7 @@ const update = (q: Data, more: object = {}): Data => ({
 });
 
 test.runIf(isFull).each(["standalone", "replica-set"])(
-  "MongoDB, %s: effects follow every kind of write",
+  "MongoDB, %s: change capture covers every kind of write",
   (name) =>
     withRunningStore(storeFile(name), async (running) => {
       await running.wait(3000);
@@ -197,7 +197,7 @@ test.runIf(isFull).each(["standalone", "replica-set"])(
 );
 
 test.each(isFull ? ["standalone", "replica-set"] : ["standalone"])(
-  "MongoDB, %s: effects cover time-series collections",
+  "MongoDB, %s: change capture covers time-series collections",
   (name) =>
     withRunningStore(storeFile(name), async (running) => {
       await running.wait(3000);
@@ -221,7 +221,7 @@ test.each(isFull ? ["standalone", "replica-set"] : ["standalone"])(
     }),
 );
 
-test("PostgreSQL: effects cover sessions without triggers, and unwatched data is named", () =>
+test("PostgreSQL: change capture covers sessions with triggers off, and lists data it cannot watch", () =>
   withRunningStore("./test/fixtures/effects/postgres.sim.mjs", async ({ host, call, wait }) => {
     await wait(3000);
     const effects = await host.watchEffects();

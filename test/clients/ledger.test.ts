@@ -10,7 +10,7 @@ const scenario = loadedScenario("../test/clients/programs/ledger/brief");
 
 /** A service that is right must come through whatever happens, with each package that reaches such a database. */
 test.each(sampled(["http", "messages", "mongodb", "mysql", "postgres", "redis"], 3))(
-  "no fault makes a correct service look wrong, and each run is the same twice: %s",
+  "a correct service on %s has no violations under faults, and each run is repeatable",
   async (kind) => {
     const system = await loadServices(`${FOLDER}/${kind}.sim.ts`);
     const registry = { systems: [system], invariants: [] };

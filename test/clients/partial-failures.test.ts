@@ -40,14 +40,17 @@ async function initialized(name: string) {
 
 const PASSED = { code: 0, text: expect.stringMatching(/Partial failures: tried (\d+) of \1 faults/) };
 
-test.runIf(isFull).each(Object.entries(FINDINGS))("%s, and not its twin", async (name, finding) => {
-  const search = await initialized(name);
-  expect(await search(0, "--fail-fast")).toEqual({ code: 1, text: expect.stringContaining(finding) });
-  expect(await search(1)).toEqual(PASSED);
-});
+test.runIf(isFull).each(Object.entries(FINDINGS))(
+  "the partial-failure search finds the bug in %s, and passes the fixed version",
+  async (name, finding) => {
+    const search = await initialized(name);
+    expect(await search(0, "--fail-fast")).toEqual({ code: 1, text: expect.stringContaining(finding) });
+    expect(await search(1)).toEqual(PASSED);
+  },
+);
 
 test.runIf(isFull).each(["correct-gift-cards", "correct-invitations", "correct-wiki"])(
-  "%s passes",
+  "the partial-failure search finds nothing in the correct service %s",
   async (name) => {
     expect(await (await initialized(name))(0)).toEqual(PASSED);
   },

@@ -73,7 +73,7 @@ test.each(["6.19.3", "5.22.0"])("Prisma %s runs, repeats, and rolls a transactio
   expect(output).toEqual({ id: expect.stringMatching(/^[\da-f-]{36}$/), code: "P2002", count: 1 });
 });
 
-test("without its adapter, it names the package", async () => {
+test("Prisma without its driver adapter fails with the npm command that installs the adapter", async () => {
   const { first } = await callTwice(systemOf("5.22.0", ["client"]), { f: "twice" });
   expect(JSON.stringify(first.error?.message ?? first.outcome?.record.endings)).toContain(
     "npm install --save-dev @prisma/adapter-pg@5.22.0 pg",

@@ -21,7 +21,7 @@ async function perform(f: string) {
 const kindsOf = (outcomes: unknown, done: readonly string[]): Set<string> =>
   new Set((outcomes as string[]).map((outcome, index) => `${outcome} ${done.includes(String(index))}`));
 
-test("the AWS SDK needs no test settings, and writes are atomic", async () => {
+test("the AWS SDK works against simulated S3 with default settings, and one of two racing writes fails", async () => {
   const { record, output } = await perform("objects");
   expect(output).toEqual({
     listed: ["a/", "copy", "parts", "stream"],
@@ -61,7 +61,7 @@ test("nodemailer sends with STARTTLS and TLS, and invariants get decoded message
   expect(() => mailsOf(record, "minio")).toThrow('an smtp() machine (smtp.example.com, relay), got "minio"');
 });
 
-test("a mail is accepted if the reply is lost, and never after an error reply", async () => {
+test("the SMTP server keeps a mail if its reply is lost, but never after an error reply", async () => {
   const { record, output } = await perform("troubled-mails");
   const subjects = mailsOf(record, "relay").map(({ subject }) => subject);
   expect(kindsOf(output, subjects)).toEqual(
@@ -69,7 +69,7 @@ test("a mail is accepted if the reply is lost, and never after an error reply", 
   );
 });
 
-test("missing packages are named in one command", () => {
+test("findPackages lists all missing packages in one npm install command", () => {
   expect(() => findPackages("it", import.meta.url, ["@no/such@4", "smtp-server@3", "nor-this"])).toThrow(
     "it is not installed: npm install --save-dev @no/such@4 nor-this",
   );

@@ -29,29 +29,32 @@ function copyOfServices(): string {
   return copy;
 }
 
-test.runIf(isFull).each(Object.entries(FINDINGS))("%s, and not its twin", async (name, finding) => {
-  const cwd = join(copyOfServices(), name);
-  const isByHand = readdirSync(cwd).includes("by-hand.sim.ts");
-  if (!isByHand) expect((await cli(["init"], { cwd })).code).toBe(0);
-  const text = readFileSync(join(cwd, isByHand ? "by-hand.sim.ts" : "api.sim.ts"), "utf8");
-  async function search(file: string, content: string, ...flags: string[]): Promise<string> {
-    writeFileSync(join(cwd, file), content);
-    const { stdout } = await cli(["run", "races", "--system", `./${file}`, "--workers", "1", ...flags], {
-      cwd,
-    });
-    return stdout.replaceAll(/\s+/g, " ");
-  }
-  expect(await search("racy.sim.ts", text.replace('FIXED: "1"', 'FIXED: "0"'), "--fail-fast")).toContain(
-    finding,
-  );
-  const twin = await search("twin.sim.ts", text.replace('FIXED: "0"', 'FIXED: "1"'));
-  expect(twin).toContain("OK: no unexpected violation");
-  expect(twin).not.toContain("no-races");
-  expect(twin).not.toContain(finding);
-});
+test.runIf(isFull).each(Object.entries(FINDINGS))(
+  "the race search finds the bug in %s, and passes the fixed version",
+  async (name, finding) => {
+    const cwd = join(copyOfServices(), name);
+    const isByHand = readdirSync(cwd).includes("by-hand.sim.ts");
+    if (!isByHand) expect((await cli(["init"], { cwd })).code).toBe(0);
+    const text = readFileSync(join(cwd, isByHand ? "by-hand.sim.ts" : "api.sim.ts"), "utf8");
+    async function search(file: string, content: string, ...flags: string[]): Promise<string> {
+      writeFileSync(join(cwd, file), content);
+      const { stdout } = await cli(["run", "races", "--system", `./${file}`, "--workers", "1", ...flags], {
+        cwd,
+      });
+      return stdout.replaceAll(/\s+/g, " ");
+    }
+    expect(await search("racy.sim.ts", text.replace('FIXED: "1"', 'FIXED: "0"'), "--fail-fast")).toContain(
+      finding,
+    );
+    const twin = await search("twin.sim.ts", text.replace('FIXED: "0"', 'FIXED: "1"'));
+    expect(twin).toContain("OK: no unexpected violation");
+    expect(twin).not.toContain("no-races");
+    expect(twin).not.toContain(finding);
+  },
+);
 
 test.runIf(isFull)(
-  "pairs a login, a logout, a refusal, an undo and a link from a mail, at waits that are no calls",
+  "the race search finds the races of a sign-in service, and passes the fixed version",
   async () => {
     const search = (variant: string) =>
       cli(

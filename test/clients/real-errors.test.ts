@@ -33,25 +33,28 @@ test.each([
   ["mysql2-execute", "deadlock", mysql, INSERT, ["ok", "1205", "ok", 2]],
   ["ioredis", "fail", systemOf("redis", "redis()"), "SET *", [1, "OOM", 2, 0]],
   ["mongodb", "fail", systemOf("mongodb", "mongodb()"), "insert two", ["ok", "11601", "ok", 0]],
-])("%s meets %s, and its connection goes on", async (input, effect, policy, step, expected) => {
-  const registry = await load(policy);
-  const fault = {
-    kind: "aimed",
-    effect,
-    target: `app sends ${step}`,
-    number: 1,
-    startMs: 0,
-    endMs: 4000,
-    lastsMs: 0,
-  };
-  const plan: Plan = {
-    ...planOf(registry, { scenario: loadedScenario("calm"), policy }, 1),
-    deadlineMs: 3000,
-    phases: { healMs: 4000, settleMs: 4500, endMs: 5000 },
-    faults: [fault] as Plan["faults"],
-    clients: [{ id: "c1", machine: "app" }],
-    operations: [{ f: "ask", input, id: "c1#1", client: "c1", atMs: 1000, key: "k1" }],
-  };
-  const { record } = await run(plan, optionsFor(registry, plan));
-  expect(record.history.map(({ output, error }) => output ?? error)).toEqual([expected]);
-});
+])(
+  '%s gets a native database error for the injected fault "%s", and its connection stays usable',
+  async (input, effect, policy, step, expected) => {
+    const registry = await load(policy);
+    const fault = {
+      kind: "aimed",
+      effect,
+      target: `app sends ${step}`,
+      number: 1,
+      startMs: 0,
+      endMs: 4000,
+      lastsMs: 0,
+    };
+    const plan: Plan = {
+      ...planOf(registry, { scenario: loadedScenario("calm"), policy }, 1),
+      deadlineMs: 3000,
+      phases: { healMs: 4000, settleMs: 4500, endMs: 5000 },
+      faults: [fault] as Plan["faults"],
+      clients: [{ id: "c1", machine: "app" }],
+      operations: [{ f: "ask", input, id: "c1#1", client: "c1", atMs: 1000, key: "k1" }],
+    };
+    const { record } = await run(plan, optionsFor(registry, plan));
+    expect(record.history.map(({ output, error }) => output ?? error)).toEqual([expected]);
+  },
+);

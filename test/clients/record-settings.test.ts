@@ -58,10 +58,10 @@ const simulated = (file: string, ...job: Job): Promise<unknown> =>
 const notesOf = async (file: string): Promise<string[]> =>
   defined((await loadServices(file)).notes).map((note) => note.replace(/^.*?db: \S+ /, ""));
 
-describe.runIf(isFull)("a copy behaves like its original, and reports the remaining differences", () => {
+describe.runIf(isFull)("server settings copied from a recorded database", () => {
   afterAll(() => rmSync(folder, { recursive: true }));
 
-  test("PostgreSQL", async () => {
+  test("simulated PostgreSQL behaves like the recorded server, and remaining differences are listed", async () => {
     const port = await start("postgres", {
       locale: "--locale=C.UTF-8",
       flags: [
@@ -144,7 +144,7 @@ describe.runIf(isFull)("a copy behaves like its original, and reports the remain
     );
   });
 
-  test("MariaDB", async () => {
+  test("simulated MariaDB behaves like the recorded server, and remaining differences are listed", async () => {
     const port = await start("mysql", {
       flags: [
         "--transaction-isolation=READ-COMMITTED",
@@ -187,7 +187,7 @@ describe.runIf(isFull)("a copy behaves like its original, and reports the remain
     ]);
   });
 
-  test("MongoDB", async () => {
+  test("simulated MongoDB behaves like the recorded server, and remaining differences are listed", async () => {
     const parameters = ["notablescan=true", "transactionLifetimeLimitSeconds=7", "maxBSONDepth=190"];
     const port = await start("mongodb", { flags: parameters.map((each) => `--setParameter=${each}`) });
     const address = `${host}:${port}`;
@@ -223,7 +223,7 @@ describe.runIf(isFull)("a copy behaves like its original, and reports the remain
     expect(await notesOf(file)).toEqual(["maxBSONDepth: 190 on the recorded server, 200 in the simulator"]);
   });
 
-  test("Redis", async () => {
+  test("simulated Redis takes the recorded settings, and rejects newer data that it cannot load", async () => {
     const settings = {
       appendonly: "yes",
       appendfsync: "always",

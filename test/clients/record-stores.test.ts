@@ -117,31 +117,34 @@ describe("PostgreSQL", () => {
     "select indexdef from pg_indexes where tablename = 'users' order by 1",
   ];
 
-  test.each(["pg", "postgres"])("%s is seen with its login before its first statement", async (driver) => {
-    const { port, path } = server;
-    const first = ["select 'first'"];
-    expect(
-      await watched(
-        [driver, { host, port, ...login, ssl: anyTls }, first],
-        [driver, { host, port, ...login, ssl: anyTls }, first],
-        [driver, { host: join(path, ".."), port, ...old }, first],
-      ),
-    ).toEqual([
-      peerOf({ isTls: true, certificate: expect.stringMatching(/^\w\w:/) }),
-      "sent",
-      "sent",
-      peerOf({ ...old, host: "localhost", port: 0, path }),
-      "sent",
-    ]);
-  });
+  test.each(["pg", "postgres"])(
+    "the recorder reports the login of %s before its first statement is sent",
+    async (driver) => {
+      const { port, path } = server;
+      const first = ["select 'first'"];
+      expect(
+        await watched(
+          [driver, { host, port, ...login, ssl: anyTls }, first],
+          [driver, { host, port, ...login, ssl: anyTls }, first],
+          [driver, { host: join(path, ".."), port, ...old }, first],
+        ),
+      ).toEqual([
+        peerOf({ isTls: true, certificate: expect.stringMatching(/^\w\w:/) }),
+        "sent",
+        "sent",
+        peerOf({ ...old, host: "localhost", port: 0, path }),
+        "sent",
+      ]);
+    },
+  );
 
-  test("a login that fails is no peer", async () => {
+  test("the recorder does not report a connection whose login fails", async () => {
     expect(await watched(["pg", { host, port: server.port, ...login, password: "wrong" }, []])).toEqual([
       "refused",
     ]);
   });
 
-  test.runIf(isFull)("PGlite loads a copy without some rows", async () => {
+  test.runIf(isFull)("PGlite loads a database copy that omits the rows of an excluded table", async () => {
     const statements = [
       "select count(*) from users",
       "select count(*) from notes",
@@ -154,7 +157,7 @@ describe("PostgreSQL", () => {
     ]);
   });
 
-  test("the machine answers as the server, for each database and role", async () => {
+  test("the simulated copy returns the same results as the real server, for each database and role", async () => {
     const tenant = { ...login, user: "tenant", password: "tenant secret" };
     const jobs = (address: object): Job[] => [
       ["pg", { ...address, ...login }, [...SURVEY, "select text from notes order by text"]],
@@ -185,11 +188,11 @@ describe("PostgreSQL", () => {
     ]);
   });
 
-  test("copied text gets a pseudonym", async () => {
+  test("text from the copied database is replaced by a pseudonym in reports", async () => {
     expect(await reported(peerOf(old), "users: of jobs")).toBe("users: #");
   });
 
-  test("partitions are measured as their table", async () => {
+  test("measureStore lists a partitioned table once, without its partitions", async () => {
     const { tables, bytes } = await measureStore(peerOf());
     expect(tables.map(({ name }) => name).sort()).toEqual([
       "Sales.orders",
@@ -219,13 +222,16 @@ describe("PostgreSQL", () => {
     expect(existsSync(file)).toBe(false);
   });
 
-  test.runIf(isFull)("another login can be given, and only the owner can read the copy", async () => {
-    vi.stubEnv("CACHE_SIM_POSTGRES_LOGIN", `postgres:${encodeURIComponent(password)}`);
-    const file = join(folder, "given.sql");
-    await copyStore(peerOf({ user: "tenant" }), file, ALL).finally(() => vi.unstubAllEnvs());
-    expect(readFileSync(file, "utf8")).toContain("2\t2\t1\tB\n");
-    expect(statSync(file).mode & 0o777).toBe(0o600);
-  });
+  test.runIf(isFull)(
+    "copyStore uses CACHE_SIM_POSTGRES_LOGIN, and writes a file that only its owner can read",
+    async () => {
+      vi.stubEnv("CACHE_SIM_POSTGRES_LOGIN", `postgres:${encodeURIComponent(password)}`);
+      const file = join(folder, "given.sql");
+      await copyStore(peerOf({ user: "tenant" }), file, ALL).finally(() => vi.unstubAllEnvs());
+      expect(readFileSync(file, "utf8")).toContain("2\t2\t1\tB\n");
+      expect(statSync(file).mode & 0o777).toBe(0o600);
+    },
+  );
 });
 
 describe("MariaDB", () => {
@@ -255,7 +261,7 @@ describe("MariaDB", () => {
     ...others,
   });
 
-  test.each(["mysql2", "mariadb"])("%s is seen with each database that it uses", async (driver) => {
+  test.each(["mysql2", "mariadb"])("the recorder reports each database that %s uses", async (driver) => {
     const { port, path } = server;
     expect(
       await watched(
@@ -276,11 +282,11 @@ describe("MariaDB", () => {
     ]);
   });
 
-  test("copied text gets a pseudonym", async () => {
+  test("text from the copied database is replaced by a pseudonym in reports", async () => {
     expect(await reported(peerOf({ database: "jobs" }), "name: Zoë O'Hara")).toBe("name: #");
   });
 
-  test("the machine answers as the server", async () => {
+  test("the simulated copy returns the same results as the real server", async () => {
     const statements = [
       "set time_zone = '+00:00'",
       "select *, score + 0e0 from users",
@@ -376,7 +382,7 @@ describe("MongoDB", () => {
     ...others,
   });
 
-  test("the driver is seen with each login and database, and with the address that it began at", async () => {
+  test("the recorder reports each login and database of the driver, with its seed address", async () => {
     const seed = `localhost:${server.port}`;
     const first = { find: "first" };
     const seeds = [seed];
@@ -395,11 +401,11 @@ describe("MongoDB", () => {
     ]);
   });
 
-  test("copied text gets a pseudonym", async () => {
+  test("text from the copied database is replaced by a pseudonym in reports", async () => {
     expect(await reported(peerOf(), "email: a@example.com")).toBe("email: #");
   });
 
-  test("the machine answers as the server, to each login", async () => {
+  test("the simulated copy returns the same results as the real server, for each login", async () => {
     const statements = [
       { find: "emails" },
       { count: "users" },
@@ -457,7 +463,7 @@ describe("Redis", () => {
   });
   const worker = { user: "worker", password: "other" };
 
-  test("ioredis and node-redis are seen with their logins", async () => {
+  test("the recorder reports the logins of ioredis and node-redis", async () => {
     const { port, tlsPort, path } = server;
     const first = ["GET first"];
     expect(
@@ -476,11 +482,11 @@ describe("Redis", () => {
     ]);
   });
 
-  test("copied text gets a pseudonym", async () => {
+  test("text from the copied database is replaced by a pseudonym in reports", async () => {
     expect(await reported(peerOf(), "GET: of-three")).toBe("GET: #");
   });
 
-  test("the machine answers as the server, and keys still expire", async () => {
+  test("the simulated copy returns the same results as the real server, and keys still expire", async () => {
     const statements = [
       "GET \xff\0",
       "LRANGE list 0 -1",

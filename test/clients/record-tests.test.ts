@@ -91,7 +91,7 @@ function expectReplayed({ code, output }: { code: number | null; output: string 
 
 const RACES = ["run", "races", ...SYSTEM, "--workers", "1"];
 
-test("a test's last seat is sold twice, although its fixtures are never committed and its clock is fake", async () => {
+test("a recorded test suite with uncommitted fixtures and a fake clock reveals a double-sale race", async () => {
   const { cwd, run, record } = await seats("node", "fastify", "postgres");
   expectReplayed(await record());
   const found = await run(...RACES);
@@ -140,19 +140,25 @@ test.runIf(isFull).each([
   ["jest", "hono", "mongodb"],
   ["jest", "express", "postgres"],
   ["vitest", "hono", "redis"],
-] as const)("%s with %s on %s", async (runner, framework, store) => {
-  const { run, record } = await seats(runner, framework, store);
-  const recorded = await record();
-  expectReplayed(recorded, runner === "jest" ? 2 : 1);
-  expect(recorded.output).toContain("The search takes 2 distinct requests");
-  expect((await run(...RACES)).output).toContain("the second gets 409");
-});
+] as const)(
+  "recorded %s tests of a service with %s on %s replay and reveal its race",
+  async (runner, framework, store) => {
+    const { run, record } = await seats(runner, framework, store);
+    const recorded = await record();
+    expectReplayed(recorded, runner === "jest" ? 2 : 1);
+    expect(recorded.output).toContain("The search takes 2 distinct requests");
+    expect((await run(...RACES)).output).toContain("the second gets 409");
+  },
+);
 
-test.runIf(isFull)("it asks for the entry point, and loads SQLite without a file", async () => {
-  const { cwd, run, record } = await seats("node", "hono", "sqlite", {});
-  expect(await record()).toMatchObject({ code: 2, output: expect.stringContaining("--entry") });
-  appendFileSync(join(cwd, "boot.js"), `\nrequire("node:child_process").spawn("node", ["scheduler.js"]);`);
-  const replayed = await run("record", "--entry", "boot.js");
-  expectReplayed(replayed);
-  expect(replayed.output).toContain("do nothing in the simulator: node scheduler.js");
-});
+test.runIf(isFull)(
+  "record requires --entry if it finds no entry point, then replays an in-memory SQLite service",
+  async () => {
+    const { cwd, run, record } = await seats("node", "hono", "sqlite", {});
+    expect(await record()).toMatchObject({ code: 2, output: expect.stringContaining("--entry") });
+    appendFileSync(join(cwd, "boot.js"), `\nrequire("node:child_process").spawn("node", ["scheduler.js"]);`);
+    const replayed = await run("record", "--entry", "boot.js");
+    expectReplayed(replayed);
+    expect(replayed.output).toContain("do nothing in the simulator: node scheduler.js");
+  },
+);

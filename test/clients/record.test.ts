@@ -40,7 +40,7 @@ const WORKER = `const { db, connection } = require("./stores.js");
 new (require("bullmq").Worker)("mail", ({ data }) => db.query("update bills set sent = true where id = $1", [data.id]).then(() => {}), { connection });`;
 
 test.runIf(isFull)(
-  "a recorded service with a worker starts from its PostgreSQL, Redis and SQLite",
+  "a recorded service with a worker starts from copies of its PostgreSQL, Redis and SQLite data",
   async () => {
     const [postgres, redis] = [await startStore("postgres"), await startStore("redis")];
     onTestFinished(async () => void (await Promise.all([postgres.stop(), redis.stop()])));

@@ -5,7 +5,7 @@ import { drawn } from "../support/service-files.ts";
 test.runIf(isFull).each([
   ["graphql", "6 of 6 operations succeed"],
   ["trpc", "7 of 7 operations succeed"],
-])("the calls that tests send to a server of %s are a recording", async (name, note) => {
+])("all operations recorded from the tests of a %s server succeed in the simulator", async (name, note) => {
   const { options } = await drawn(`./test/clients/programs/recorded/${name}.sim.mjs`, "calm");
   expect(String(options.system.notes)).toContain(note);
 });

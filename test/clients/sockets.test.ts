@@ -57,7 +57,7 @@ async function pushesIn(cwd: string): Promise<Record<string, string[]>> {
 }
 
 test.runIf(isFull)(
-  "init finds each kind of socket with its token and subscription, and what listeners receive is an effect",
+  "init detects WebSocket, SSE and socket.io endpoints, and which operations push to each",
   async () => {
     const cwd = project();
     expect(await cli(["init"], { cwd })).toMatchObject({ code: 0, stderr: "" });
@@ -91,7 +91,7 @@ async function visit(send: Send, origin: string): Promise<string[]> {
   return [account.email, account.password, "Marta", token, id];
 }
 
-test("recorded clients connect and subscribe again, their messages race, and git gets no secret", async () => {
+test("a recording of socket clients replays, reveals a race between messages, and keeps secrets out of git", async () => {
   const cwd = project();
   let secrets: string[] = [];
   const { code, output } = await recordCommand(

@@ -32,28 +32,31 @@ describe.each(sampled(["node:sqlite", "better-sqlite3"], 2))("%s", (BINDING) => 
     ).map(({ stdout }) => stdout.split("\n")[1]);
   const WAL = "pragma journal_mode = wal; pragma synchronous =";
 
-  test("locks, errors and files are as in Node.js", () => {
+  test("SQLite locks, errors and files behave as in real Node.js", () => {
     const env = { BINDING };
     const real = execFileSync(node, ["--no-warnings", pathOf("behaviour")], { env, encoding: "utf8" });
     expect(real).toContain("database is locked");
     expect(simulate("behaviour", [{ env }])[0]?.stdout).toBe(real);
   });
 
-  test("a crash in a transaction keeps all commits, and nothing else", () => {
+  test("a crash during a SQLite transaction keeps all commits and no uncommitted rows", () => {
     expect(recovered("kill", ["", `${WAL} normal`])).toEqual(Array(6).fill("ok,10,10"));
     expect(recovered("power", ["", `${WAL} full`])).toEqual(Array(6).fill("ok,10,10"));
   });
 
-  test.runIf(isFull)("weaker pragmas lose commits, or atomicity", () => {
+  test.runIf(isFull)("weaker SQLite pragmas lose commits or atomicity in a crash", () => {
     expect(recovered("power", [`${WAL} normal`])).toContainEqual(expect.stringMatching(/^ok,(\d),\1$/));
     expect(recovered("kill", ["pragma journal_mode = memory"])[0]).toMatch(/^ok,10,\d{4,}$/);
   });
 
-  test.runIf(isFull)("time is the machine's, and randomness the seed's", () => {
-    const runs = [1, 2, 1].map((seed) => ({ seed, env: { BINDING, PRAGMAS: "" } }));
-    const [first, other, again] = simulate("transfers", runs).map(({ stderr }) => stderr);
-    expect(first).toMatch(/^2026-01-01 00:00:00 -?\d+\n$/);
-    expect(again).toBe(first);
-    expect(other).not.toBe(first);
-  });
+  test.runIf(isFull)(
+    "SQLite takes its time from the virtual clock and its random values from the seed",
+    () => {
+      const runs = [1, 2, 1].map((seed) => ({ seed, env: { BINDING, PRAGMAS: "" } }));
+      const [first, other, again] = simulate("transfers", runs).map(({ stderr }) => stderr);
+      expect(first).toMatch(/^2026-01-01 00:00:00 -?\d+\n$/);
+      expect(again).toBe(first);
+      expect(other).not.toBe(first);
+    },
+  );
 });

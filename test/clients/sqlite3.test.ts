@@ -10,25 +10,22 @@ const pathOf = (name: string): string => resolve(`test/clients/programs/sqlite/$
 const node = (...args: string[]): string =>
   execFileSync(process.execPath, args, { encoding: "utf8", stdio: "pipe" });
 
-test.runIf(project)(
-  "sqlite3 answers as in Node.js, with the machine's time and the seed's randomness",
-  () => {
-    const folder = projectOf({ "package.json": {}, "main.mjs": readFileSync(pathOf("callbacks"), "utf8") });
-    symlinkSync(resolve(project ?? "", "node_modules"), join(folder, "node_modules"));
-    const main = join(folder, "main.mjs");
-    const real = node(main);
-    expect(real).toContain("SQLITE_BUSY: database is locked");
-    const runs = JSON.stringify([1, 2, 1].map((seed) => ({ seed })));
-    const [first, other, again] = JSON.parse(node("--expose-gc", pathOf("simulate"), main, runs)) as Record<
-      string,
-      string
-    >[];
-    expect(first).toEqual({
-      stdout: real,
-      stderr: expect.stringMatching(/^2026-01-01 00:00:0\d -?\d+\n$/) as string,
-      errors: [],
-    });
-    expect(again).toEqual(first);
-    expect(other).not.toEqual(first);
-  },
-);
+test.runIf(project)("sqlite3 behaves as in real Node.js, with virtual time and seeded randomness", () => {
+  const folder = projectOf({ "package.json": {}, "main.mjs": readFileSync(pathOf("callbacks"), "utf8") });
+  symlinkSync(resolve(project ?? "", "node_modules"), join(folder, "node_modules"));
+  const main = join(folder, "main.mjs");
+  const real = node(main);
+  expect(real).toContain("SQLITE_BUSY: database is locked");
+  const runs = JSON.stringify([1, 2, 1].map((seed) => ({ seed })));
+  const [first, other, again] = JSON.parse(node("--expose-gc", pathOf("simulate"), main, runs)) as Record<
+    string,
+    string
+  >[];
+  expect(first).toEqual({
+    stdout: real,
+    stderr: expect.stringMatching(/^2026-01-01 00:00:0\d -?\d+\n$/) as string,
+    errors: [],
+  });
+  expect(again).toEqual(first);
+  expect(other).not.toEqual(first);
+});

@@ -40,7 +40,7 @@ const STORES = [
 ] as const;
 
 test.each(STORES.filter(([, , , runs]) => runs))(
-  "%s: an error and a kill between two writes leave a part, and one write does not",
+  "%s: an error or kill between two writes is reported as a partial write, and the fix passes",
   async (STORE, PRAGMAS, call) => {
     const { code, text } = await search("partial-failures", "transfers", { STORE, PRAGMAS });
     expect(text).toContain(`When ${call}`);
@@ -53,7 +53,7 @@ test.each(STORES.filter(([, , , runs]) => runs))(
 );
 
 test.for(["subtle", "script", "sqlite3"])(
-  "%s: another request comes in at that wait",
+  "%s: the race search interleaves a second request while the first awaits this API",
   async (STORE, { skip }) => {
     skip(STORE === "sqlite3" ? withSqlite3 === undefined : !isFull);
     const machines = STORE === "script" ? "redis: redis()" : "";
@@ -64,14 +64,17 @@ test.for(["subtle", "script", "sqlite3"])(
   },
 );
 
-test.runIf(isFull)("a race that a new process does not have is unconfirmed, and not clean", async () => {
-  const { text } = await search("races", "tickets", { STORE: "script", WARM_UP: "8" }, "redis: redis()");
-  expect(text).toMatch(/ races (?:\S+ )?\d+ unconfirmed /);
-  expect(text).toContain("unconfirmed-race");
-});
+test.runIf(isFull)(
+  "a race that does not reproduce in a fresh process is reported as unconfirmed",
+  async () => {
+    const { text } = await search("races", "tickets", { STORE: "script", WARM_UP: "8" }, "redis: redis()");
+    expect(text).toMatch(/ races (?:\S+ )?\d+ unconfirmed /);
+    expect(text).toContain("unconfirmed-race");
+  },
+);
 
 test.runIf(isFull)(
-  "a service that reads a key must honour it, and one that prints all headers need not",
+  "retries must be idempotent if a service reads the idempotency key, but not if it only logs it",
   async () => {
     const { text } = await search("partial-failures", "keys", { READS: "1" });
     expect(text).toContain("A retry with the same idempotency key of POST /keys takes effect again");

@@ -29,18 +29,21 @@ const ROWS = ["select * from nowhere", "select * from t", "select * from t where
 );
 const rows = [expect.stringMatching(/^db: .*nowhere/), [{ n: 1 }], []];
 
-test.each(["", `server: "installed"`])("postgres({ %s }) shows what was committed", async (server) => {
-  const work = `const client = new (await import("pg")).Client("postgres://db");
+test.each(["", `server: "installed"`])(
+  "rowsOf returns only the committed rows of postgres({ %s })",
+  async (server) => {
+    const work = `const client = new (await import("pg")).Client("postgres://db");
     await client.connect();
     await client.query("insert into t values (1)");
     await client.query("begin; lock t; insert into t values (2)");`;
-  const json = `rowsOf(run, "db", "select true as yes, '[1]'::jsonb as list")`;
-  expect(
-    await answers(`postgres({ schema: "create table t (n int)", ${server} })`, work, ...ROWS, VALUES, json),
-  ).toEqual([...rows, values, [{ yes: true, list: [1] }]]);
-});
+    const json = `rowsOf(run, "db", "select true as yes, '[1]'::jsonb as list")`;
+    expect(
+      await answers(`postgres({ schema: "create table t (n int)", ${server} })`, work, ...ROWS, VALUES, json),
+    ).toEqual([...rows, values, [{ yes: true, list: [1] }]]);
+  },
+);
 
-test("mysql() gives rows", async () => {
+test("rowsOf returns the final rows of a mysql() machine", async () => {
   expect(
     await answers(
       `mysql({ schema: "create table t (n int); insert into t values (1)" })`,
@@ -51,7 +54,7 @@ test("mysql() gives rows", async () => {
   ).toEqual([...rows, values]);
 });
 
-test("redis() replies from its primary", async () => {
+test("replyOf runs a command on the primary of a redis() machine", async () => {
   const work = `const client = new (await import("ioredis")).Redis("redis://:pw@db");
     await client.rpush("list", "é", "");
     await client.set("large", "x".repeat(300_000));
@@ -73,7 +76,7 @@ test("redis() replies from its primary", async () => {
   ]);
 });
 
-test("mongodb() gives all batches", async () => {
+test("documentsOf returns the documents of all cursor batches from a mongodb() machine", async () => {
   const work = `const documents = Array.from({ length: 300 }, (_, _id) => ({ _id, at: new Date(0) }));
     const body = (await import("bson")).serialize({ insert: "orders", documents, $db: "shop" });
     const head = Buffer.from(Int32Array.of(21 + body.length, 1, 0, 2013, 0).buffer);

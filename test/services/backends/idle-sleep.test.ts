@@ -16,7 +16,7 @@ function server() {
   return { sleep, wakeAfter };
 }
 
-test("a heartbeat does not keep a server awake, before or after its answer", () => {
+test("a heartbeat does not keep an idle server awake, before or after its response", () => {
   const { sleep, wakeAfter } = server();
   sleep.requested(1, HEARTBEAT);
   expect(wakeAfter(0)).toBe(SERVING_US);
@@ -24,7 +24,7 @@ test("a heartbeat does not keep a server awake, before or after its answer", () 
   expect(wakeAfter(0)).toBe(SERVING_US);
 });
 
-test("it is awake while any request has no answer, and for a second after the last", () => {
+test("a server stays awake while a request is pending, and for a second after the last response", () => {
   const { sleep, wakeAfter } = server();
   sleep.requested(1, QUERY);
   sleep.requested(2, QUERY);
@@ -35,13 +35,13 @@ test("it is awake while any request has no answer, and for a second after the la
   expect(wakeAfter(6_000_000)).toBe(SERVING_US);
 });
 
-test("brief waits end together, but no later than one of a client", () => {
+test("an idle server's short timers are batched, but never past a client's deadline", () => {
   const { wakeAfter } = server();
   expect(wakeAfter(1_000_000, 1000)).toBe(1_020_000);
   expect(wakeAfter(SERVING_US - 5000, 1000)).toBe(SERVING_US);
 });
 
-test("a request does not shorten a longer time awake", () => {
+test("a request does not shorten a longer period set by stayAwake", () => {
   const { sleep, wakeAfter } = server();
   sleep.stayAwake(15_000_000);
   sleep.requested(1, QUERY);

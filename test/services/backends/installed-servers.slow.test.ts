@@ -61,7 +61,7 @@ describe("Redis", () => {
     expect(await outputOf(plain, { f: "time" })).toEqual([null, "value", null, null, "1767225605"]);
   });
 
-  test("neither INFO nor the length of its reply tells of the real computer", async () => {
+  test("INFO reveals nothing about the host, not even through the length of its reply", async () => {
     expect(await outputOf(plain, { f: "info" })).toMatch(/^os:0\r.*^used_memory_rss:0\r.* rbp=0 /ms);
   });
 
@@ -121,7 +121,7 @@ describe("Redis", () => {
 
 describe("PostgreSQL", () => {
   test.runIf(isFull)(
-    "an index of a large table is built without workers, for which it would wait without end",
+    "CREATE INDEX completes on a table that is configured for parallel workers",
     async () => {
       const f = `const ask = await connect();
       await ask("create table t with (parallel_workers = 2) as select 1 n");
@@ -156,7 +156,7 @@ describe("PostgreSQL", () => {
     clientDiffers: `return (await connect())("select " + new Event("real").timeStamp);`,
   });
 
-  test("its time-outs and its clock are virtual", async () => {
+  test("timeouts and the clock follow virtual time", async () => {
     expect(await outputOf(file, { f: "timeouts" })).toEqual([
       ["57014", 1],
       ["55P03", 3],
@@ -174,11 +174,11 @@ describe("PostgreSQL", () => {
     expect(new Set(values.flat()).size).toBe(4);
   });
 
-  test("it recovers what was committed", async () => {
+  test("committed rows survive a power loss", async () => {
     expect(await outputOf(file, { f: "crash", faults: [POWER_LOSS] })).toEqual([1]);
   });
 
-  test("a difference between two runs is blamed on the server only if it began there", async () => {
+  test("nondeterminism is blamed on the server only if the runs first differ in its response", async () => {
     const summaryOf = async (f: string) => (await callTwice(file, { f, seconds: 1 })).mismatch?.summary;
     expect(await summaryOf("serverDiffers")).toContain(
       "PostgreSQL on db answered the same input differently",
@@ -186,44 +186,47 @@ describe("PostgreSQL", () => {
     expect(await summaryOf("clientDiffers")).toMatch(/^two runs (?!.*PostgreSQL)/);
   });
 
-  test.runIf(isFull)("a campaign warns of a server's difference in every report, and passes", async () => {
-    const planted = systemOf("postgres", 'server: "installed"', {
-      f: `return (await connect())("select pg_read_file('/proc/sys/kernel/random/uuid')");`,
-    });
-    const folder = folderOf({
-      "short.yaml": `name: short
+  test.runIf(isFull)(
+    "a nondeterministic server causes a warning in every report format, and the command passes",
+    async () => {
+      const planted = systemOf("postgres", 'server: "installed"', {
+        f: `return (await connect())("select pg_read_file('/proc/sys/kernel/random/uuid')");`,
+      });
+      const folder = folderOf({
+        "short.yaml": `name: short
 story: A few requests.
 cluster: { machines: 1, replication: 1, transport: connections }
 workload: { clients: 1, operations: 2 }
 phases: { safety: 200ms, settle: 200ms, audit: 2s }
 `,
-    });
-    const kinds = ["json", "junit", "sarif", "markdown"];
-    const outputs = kinds.flatMap((kind) => ["--output", `${kind}=${folder}/${kind}`]);
-    const flags = ["--seeds", "1", "--workers", "1", "--reports", folder, ...outputs];
-    const { code, stdout, stderr } = await cli([
-      "run",
-      `${folder}/short.yaml`,
-      "--system",
-      planted,
-      ...flags,
-    ]);
-    expect(code, stdout + stderr).toBe(0);
-    const [json = "", junit = "", sarif = "", markdown] = kinds.map((kind) =>
-      readFileSync(`${folder}/${kind}`, "utf8"),
-    );
-    for (const report of [stdout, json, junit, sarif, markdown]) {
-      expect(report).toContain("server-nondeterminism");
-      expect(report).toContain("--twice");
-    }
-    expect(JSON.parse(json).findings).toEqual([]);
-    expect(junit).toMatch(/<testsuites [^>]*failures="0" errors="0"/);
-    expect(junit).toMatch(/runs are the same twice"[^>]*>\s*<skipped message="an installed server/);
-    expect(JSON.parse(sarif).runs[0].results).toMatchObject([{ level: "warning" }]);
-  });
+      });
+      const kinds = ["json", "junit", "sarif", "markdown"];
+      const outputs = kinds.flatMap((kind) => ["--output", `${kind}=${folder}/${kind}`]);
+      const flags = ["--seeds", "1", "--workers", "1", "--reports", folder, ...outputs];
+      const { code, stdout, stderr } = await cli([
+        "run",
+        `${folder}/short.yaml`,
+        "--system",
+        planted,
+        ...flags,
+      ]);
+      expect(code, stdout + stderr).toBe(0);
+      const [json = "", junit = "", sarif = "", markdown] = kinds.map((kind) =>
+        readFileSync(`${folder}/${kind}`, "utf8"),
+      );
+      for (const report of [stdout, json, junit, sarif, markdown]) {
+        expect(report).toContain("server-nondeterminism");
+        expect(report).toContain("--twice");
+      }
+      expect(JSON.parse(json).findings).toEqual([]);
+      expect(junit).toMatch(/<testsuites [^>]*failures="0" errors="0"/);
+      expect(junit).toMatch(/runs are the same twice"[^>]*>\s*<skipped message="an installed server/);
+      expect(JSON.parse(sarif).runs[0].results).toMatchObject([{ level: "warning" }]);
+    },
+  );
 });
 
-describe("setup", () => {
+describe("the setup option of redis()", () => {
   fileOf(
     "seed.mjs",
     `${CLIENTS.redis}\nconst db = connect(process.env.URL); await db.rpush("list", process.argv[2]); db.disconnect();`,
@@ -258,7 +261,7 @@ describe("setup", () => {
       ],
       4,
     ),
-  )("%s is refused", async (settings, message) => {
+  )("loading fails with an explanation for %s", async (settings, message) => {
     await expect(load(systemOf("redis", settings))).rejects.toThrow(message);
   });
 });

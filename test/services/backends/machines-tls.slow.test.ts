@@ -60,27 +60,27 @@ export const system = defineSystem({
   return outcome.record.history.map(({ output, error }) => output ?? error);
 }
 
-test("programs reach a service of somebody else by https, as they do in production", async () => {
+test("programs reach a mock external service over HTTPS with their production settings", async () => {
   const calls = ["https", "https", "plain", "plain", "again", "again", "single", "roots", "http"];
   const answers = ["fetched", "fetched", "plain", "plain", "again", "again", "single", "roots", "fetched"];
   expect(await answersOf("usual", {}, calls)).toEqual(answers);
 });
 
-test("who trusts somebody else only is told so", async () => {
+test("a client that trusts only another CA gets UNABLE_TO_GET_ISSUER_CERT_LOCALLY", async () => {
   expect(await answersOf("unknown", {}, ["mine"])).toEqual(["UNABLE_TO_GET_ISSUER_CERT_LOCALLY"]);
 });
 
-test("an answer that is lost breaks the connection", async () => {
+test("a lost HTTPS response breaks the client's connection", async () => {
   const answers = await answersOf("lost", { trouble: { lost: 1 } }, ["https", "plain"]);
   expect(answers).toEqual(["UND_ERR_SOCKET", "ECONNRESET"]);
 });
 
-test("it may speak nothing but TLS, or no TLS", async () => {
+test("a mock service refuses HTTP connections with tls: true, and HTTPS with tls: false", async () => {
   expect(await answersOf("secure", { tls: true }, ["http", "https"])).toEqual(["ECONNREFUSED", "fetched"]);
   expect(await answersOf("open", { tls: false }, ["http", "https"])).toEqual(["fetched", "ECONNREFUSED"]);
 });
 
-test("its own certificate is judged like any other", async () => {
+test("clients verify a mock service's custom TLS certificate as usual", async () => {
   expect(await answersOf("own", { tls: server }, ["https", "mine"])).toEqual([
     "UNABLE_TO_VERIFY_LEAF_SIGNATURE",
     "ERR_TLS_CERT_ALTNAME_INVALID",
@@ -89,7 +89,7 @@ test("its own certificate is judged like any other", async () => {
   expect(await answersOf("self", { tls: selfSigned }, ["https"])).toEqual(["DEPTH_ZERO_SELF_SIGNED_CERT"]);
 });
 
-test("clients may need a certificate too", async () => {
+test("a mock service with tls: { ca } requires a client certificate", async () => {
   const answers = await answersOf("mutual", { tls: { ca: authority } }, ["known", "single"]);
   expect(answers).toEqual(["known", "ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED"]);
 });
@@ -100,13 +100,13 @@ test.each([
     { tls: { key: "server.key", cert: "server.pem" } },
     /http\.tls: expected .* with the contents of PEM files/,
   ],
-])("a setting with a mistake is named with the place: %j", async (settings, problem) => {
+])("an invalid tls setting is rejected with its path: %j", async (settings, problem) => {
   await expect(answersOf(`mistake-${JSON.stringify(settings).length}`, settings, [])).rejects.toThrow(
     problem,
   );
 });
 
-test("its certificate fits the addresses that are forwarded to it, and no other", async () => {
+test("a mock service's TLS certificate is valid only for the addresses forwarded to it", async () => {
   const asked = [
     "127.0.0.1:8443",
     "localhost:8443",

@@ -57,7 +57,7 @@ async function outputsOf(settings: string, calls: Parameters<typeof runCalls>[2]
   return outcome.record.history.map(({ output, error }) => output ?? error);
 }
 
-test("a service of somebody else answers by its routes, and calls back", async () => {
+test("a mock external service responds according to its routes, and sends webhooks", async () => {
   const outputs = await outputsOf("trouble: {}", [
     { f: "charge", input: "a" },
     { f: "get", input: "payments/charges" },
@@ -105,7 +105,7 @@ export const system = defineSystem({
   return outcome.record.history.map(({ output, error }) => output ?? error);
 }
 
-test("an answer has all of its cookies", async () => {
+test("a mock route's response keeps all of its Set-Cookie headers", async () => {
   const route = `"GET /login": () => new Response("", { headers: [["set-cookie", "a=1"], ["set-cookie", "b=2"]] })`;
   const answer = ["a=1", "b=2", ""];
   expect(await answersOf("cookies", route, "/login")).toEqual([answer, answer]);
@@ -130,7 +130,7 @@ test.each(
     ],
     3,
   ),
-)("a parameter may be a part of what stands between two slashes: %s", async (route, path, params) => {
+)("a route parameter can match part of a path segment: %s", async (route, path, params) => {
   const answer = [JSON.stringify(params)];
   const name = route.replaceAll(/\W/g, "");
   expect(await answersOf(name, `"GET ${route}": ({ params }) => params`, path)).toEqual([answer, answer]);
@@ -172,7 +172,7 @@ export const system = defineSystem({
   expect(outcome.record.history[0]?.output).toEqual(["2", ["1", "2"], "4", ["3", "4"]]);
 });
 
-test("a service of somebody else refuses what it cannot read, and answers HEAD as it does GET", async () => {
+test("a mock service responds 400 to malformed JSON or URLs, and handles HEAD like GET", async () => {
   const file = fileOf(
     "asked-badly.sim.ts",
     `import { defineSystem, http } from "cache-sim/node";
@@ -211,22 +211,25 @@ test.each([
   ["broken", 'HTTP 500 {"error":"internal error"}', [0, 4]],
   ["slow", "no answer within 1000 ms", [4, 4]],
   ["lost", "fetch failed: UND_ERR_SOCKET", [4, 4]],
-])("trouble of the kind %s ends when all faults do", async (kind, answer, [min = 0, max = 0]) => {
-  const charges = ["a", "b", "c", "d"].map((input) => ({ f: "charge", input }));
-  const looks = ["e", "e", "e"].map(() => ({ f: "get", input: "payments/charges" }));
-  const outputs = await outputsOf(`trouble: { ${kind}: 1 }`, [...charges, ...looks]);
-  expect(outputs.slice(0, 4)).toEqual([answer, answer, answer, answer]);
-  const { body } = outputs.at(-1) as { readonly body: readonly string[] };
-  expect(body.length).toBeGreaterThanOrEqual(min);
-  expect(body.length).toBeLessThanOrEqual(max);
-});
+])(
+  'a mock service stops injecting "%s" failures when the fault phase ends',
+  async (kind, answer, [min = 0, max = 0]) => {
+    const charges = ["a", "b", "c", "d"].map((input) => ({ f: "charge", input }));
+    const looks = ["e", "e", "e"].map(() => ({ f: "get", input: "payments/charges" }));
+    const outputs = await outputsOf(`trouble: { ${kind}: 1 }`, [...charges, ...looks]);
+    expect(outputs.slice(0, 4)).toEqual([answer, answer, answer, answer]);
+    const { body } = outputs.at(-1) as { readonly body: readonly string[] };
+    expect(body.length).toBeGreaterThanOrEqual(min);
+    expect(body.length).toBeLessThanOrEqual(max);
+  },
+);
 
-test("the shares of trouble may add up to exactly 1, and repeated webhooks do not count", async () => {
+test("a mock service's failure rates may add up to exactly 1, not counting repeated webhooks", async () => {
   const trouble = "trouble: { busy: 0.2, broken: 0.4, slow: 0.3, lost: 0.1, repeated: 1 }";
   await expect(load(fileOf("all-trouble.sim.ts", shopWith(trouble)))).resolves.toBeDefined();
 });
 
-test("a webhook comes again until it is confirmed, however long that takes", async () => {
+test("a webhook is retried until the receiver confirms it", async () => {
   fileOf(
     "late.mjs",
     `import http from "node:http";
@@ -287,7 +290,7 @@ export const system = defineSystem({
   return outcome.record.history.at(-1)?.output as readonly (readonly string[])[];
 }
 
-test("a webhook has the data of the moment in which the route sent it", async () => {
+test("a webhook's payload is unaffected by changes made after webhook() was called", async () => {
   const route = `({ webhook }) => {
     const charge = { status: "pending" };
     webhook("http://shop/paid", charge);
@@ -296,12 +299,12 @@ test("a webhook has the data of the moment in which the route sent it", async ()
   expect(await heardOf("moment", route)).toEqual([["application/json", '{"status":"pending"}']]);
 });
 
-test("a webhook has the content type that the route gives it, however that is spelled", async () => {
+test("a webhook uses the route's Content-Type header, in any letter case", async () => {
   const route = `({ webhook }) => webhook("http://shop/paid", {}, { headers: { "Content-Type": "application/json" } })`;
   expect(await heardOf("spelled", route)).toEqual([["application/json", "{}"]]);
 });
 
-test("a redirect does not confirm a webhook", async () => {
+test("a webhook is retried after a redirect response", async () => {
   const heard = await heardOf("moved", `({ webhook }) => webhook("http://shop/moved", {})`);
   expect(heard.length).toBeGreaterThan(1);
 });
@@ -316,7 +319,7 @@ test.each(
     ],
     4,
   ),
-)("a webhook to a URL that can never work is refused: %s", async (name, url, message) => {
+)("webhook() throws for an unusable URL: %s", async (name, url, message) => {
   const route = `"GET /charge": ({ webhook }) => {
     try { webhook(${url}, {}); } catch (error) { return new Response(error.message); }
   }`;
@@ -324,7 +327,7 @@ test.each(
   expect(answer).toEqual([expect.stringContaining(message)]);
 });
 
-test("a webhook may come again, though it was confirmed", async () => {
+test("with trouble.repeated, a confirmed webhook is delivered again", async () => {
   const outputs = await outputsOf("trouble: { repeated: 1 }", [
     { f: "charge", input: "a" },
     { f: "get", input: "shop/paid" },
@@ -332,7 +335,7 @@ test("a webhook may come again, though it was confirmed", async () => {
   expect(outputs[1]).toEqual({ status: 200, body: '["a","a","a"]' });
 });
 
-test("crashes leave services of others alone, and the network does not", async () => {
+test("generated partitions include mock external services, but crashes do not", async () => {
   const file = fileOf("faults.sim.ts", shopWith(""));
   const extended = await load(file);
   const planFor = (name: string) => planOf(extended, { scenario: loadedScenario(name), policy: file }, 1);
@@ -350,7 +353,7 @@ test.each(
     ],
     2,
   ),
-)("the cache's own server is there in one word: %s", async (name, machine, url) => {
+)("cache() gives a program a working Redis-compatible server: %s", async (name, machine, url) => {
   const file = fileOf(
     `${name.replaceAll(" ", "-")}.sim.ts`,
     `import { cache, defineSystem, program } from "cache-sim/node";
@@ -386,7 +389,7 @@ test.each([
   ["cache({ policy: 'paxo' })", /threw RangeError at .*: no policy is called "paxo".*did you mean "paxos"/],
   ["cache({ pasword: 'x' })", /cache\(\) has no setting "pasword"/],
   ["cache({ count: 0 })", /machines\.redis\.count: Too small/],
-])("a setting with a mistake is named with the place: %s", async (machine, problem) => {
+])("an invalid machine setting is rejected with its path: %s", async (machine, problem) => {
   const file = fileOf(
     "mistake.sim.ts".replace("mistake", `mistake-${machine.length}`),
     `import { cache, defineSystem, http, program } from "cache-sim/node";

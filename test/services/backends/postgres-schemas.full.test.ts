@@ -129,20 +129,20 @@ describe.each([
     ]);
   });
 
-  test("a dump that is cut off is named", async () => {
+  test("a truncated dump produces a warning that names the file", async () => {
     const dump = client("pg_dump", "shop", "--no-owner").toString();
     const { notes } = await load(folderOf({ "a.sql": dump.slice(0, dump.indexOf("COPY ")) }), "a.sql");
     expect(notes).toEqual(["a.sql may be cut off: it lacks the comment with which pg_dump ends"]);
   });
 
   test.each(sampled(["dbmate", "node-pg-migrate", "sql-migrate", "prisma", "drizzle"], every))(
-    "the migrations of %s leave their table",
+    "the migrations of %s create their table",
     async (tool) => {
       expect(await (await load(FIXTURES, tool)).select("select count(*) from items")).toEqual(["0"]);
     },
   );
 
-  test("a file is one transaction where it can be", async () => {
+  test("a schema file runs as one transaction, except for statements that cannot", async () => {
     const folder = folderOf({
       "1.sql": "SELECT pg_catalog.set_config('search_path', '', false);\ncreate type public.e as enum ('a');",
       "2.sql": `create table t (id serial primary key, next int references t initially deferred, e e);
@@ -162,7 +162,7 @@ describe.each([
     expect(database.notes).toEqual(["created roles that the schema uses: the owner"]);
   });
 
-  test("migrations for Supabase find what it provides", async () => {
+  test("Supabase migrations can use its auth schema, roles and extensions", async () => {
     const folder = folderOf({
       "supabase/migrations/1_notes.sql": `create extension if not exists "pg_graphql" with schema "graphql";
         create table notes (id uuid default uuid_generate_v4(), author uuid references auth.users default auth.uid());
@@ -192,7 +192,7 @@ describe.each([
   });
 });
 
-test("a run that loads an extension is the same whether it is the first or not", async () => {
+test("runs that load extensions give the same results for the same seed after a reset", async () => {
   const database = await createDatabase(import.meta.url, readSchema("/", ""));
   const names = ask(database, "select name from pg_available_extensions");
   expect(names).toEqual(expect.arrayContaining(["pgcrypto", "uuid-ossp", "citext", "pg_trgm"]));
@@ -208,7 +208,7 @@ test("a run that loads an extension is the same whether it is the first or not",
   expect(defined(other?.[0])).not.toBe(defined(first?.[0]));
 });
 
-describe("a system", () => {
+describe("a postgres() machine", () => {
   const { fileOf, load } = createServiceFiles();
   const systemWith = (settings: object): string => `import pg from "pg";
 import { defineSystem, postgres } from "cache-sim/node";
@@ -227,7 +227,7 @@ export const system = defineSystem({
 `;
 
   test.each([undefined, "installed"])(
-    "has the search path that its dump gives the database: %s",
+    "uses the search path that its dump sets for the database: %s",
     async (server) => {
       const file = fileOf(
         `path-${server}.sim.ts`,
@@ -239,7 +239,7 @@ export const system = defineSystem({
   );
 
   test.each(["run --seeds 1..2 --workers 2", "replay --seed 1"])(
-    "has its notes printed once by %s",
+    "has its schema warnings printed once by %s",
     async (words) => {
       const schema = folderOf({ "1.up.sql": "select 1", "1.down.sql": "" });
       const file = fileOf("notes.sim.ts", systemWith({ schema }));

@@ -25,7 +25,7 @@ export const system = defineSystem({
   },
 });`;
 
-test("each run on PGlite starts from what its setup has committed, and the verdict says what PGlite hides", async () => {
+test("each PGlite run starts from what setup committed, and the report lists PGlite's limits", async () => {
   fileOf(
     "sql.mjs",
     `import pg from "pg";
@@ -54,12 +54,12 @@ test("each run on PGlite starts from what its setup has committed, and the verdi
   expect(stdout.replaceAll("\n", " ")).toMatch(/Not looked for: .*races between transactions \(PGlite/);
 });
 
-test("a real process needs the installed server", async () => {
+test('a setup program with real: true is rejected without server: "installed"', async () => {
   const file = fileOf("real.sim.ts", systemWith('program("./sql.mjs", { real: true })'));
   await expect(load(file)).rejects.toThrow('real: true, need server: "installed"');
 });
 
-test("without a compiler, init keeps the migration script, and says what its fallbacks cannot show", async () => {
+test("without a compiler, init keeps the migration script and reports the limits of its fallback servers", async () => {
   const cwd = folderOf({
     "package.json": JSON.stringify({
       name: "notes",

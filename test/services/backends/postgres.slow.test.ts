@@ -65,64 +65,67 @@ async function talk(name: string, settings: string, steps: readonly (readonly un
 test.each([
   ["default", ""],
   ["installed", 'server: "installed",'],
-])("clients have transactions, statements, settings and errors of their own: %s", async (name, server) => {
-  const outputs = await talk(name, `${server} connectionsMax: 2`, [
-    ["a", "begin"],
-    ["a", "update stock set n = n - 1"],
-    ["a", "commit"],
-    ["a", "select n from stock where id = $1", [1]],
-    ["a", "set search_path to pg_catalog"],
-    ["b", "select n from stock"],
-    ["a", "show search_path"],
-    ["a", { name: "same", text: "select 1" }],
-    ["b", { name: "same", text: "select 2" }],
-    ["a", { name: "same", text: "select 1" }],
-    ["a", "set shop.tenant = 'one'"],
-    ["a", "create role clerk"],
-    ["a", "set role clerk"],
-    ["b", "select current_user, current_setting('shop.tenant', true)"],
-    ["a", "select current_user, current_setting('shop.tenant', true)"],
-    ["a", "reset role"],
-    ["b", "listen sold"],
-    ["a", "notify sold, 'one'"],
-    ["b", "told"],
-    ["a", "told"],
-    ["b", "insert into stock values (1, 1)"],
-    ["b", "selec"],
-    ["b", "deallocate all"],
-    ["b", { name: "same", text: "select 2" }],
-    ["c", "select 1"],
-  ]);
-  expect(outputs).toEqual([
-    null,
-    1,
-    null,
-    "9",
-    null,
-    "9",
-    "pg_catalog",
-    "1",
-    "2",
-    "1",
-    null,
-    null,
-    null,
-    "postgres,",
-    "clerk,one",
-    null,
-    null,
-    null,
-    [["sold", "one"]],
-    [],
-    '23505 duplicate key value violates unique constraint "stock_pkey"',
-    '42601 syntax error at or near "selec"',
-    null,
-    '26000 prepared statement "same" does not exist',
-    "53300 sorry, too many clients already",
-  ]);
-});
+])(
+  "each PostgreSQL client has its own transactions, statements, settings and errors: %s",
+  async (name, server) => {
+    const outputs = await talk(name, `${server} connectionsMax: 2`, [
+      ["a", "begin"],
+      ["a", "update stock set n = n - 1"],
+      ["a", "commit"],
+      ["a", "select n from stock where id = $1", [1]],
+      ["a", "set search_path to pg_catalog"],
+      ["b", "select n from stock"],
+      ["a", "show search_path"],
+      ["a", { name: "same", text: "select 1" }],
+      ["b", { name: "same", text: "select 2" }],
+      ["a", { name: "same", text: "select 1" }],
+      ["a", "set shop.tenant = 'one'"],
+      ["a", "create role clerk"],
+      ["a", "set role clerk"],
+      ["b", "select current_user, current_setting('shop.tenant', true)"],
+      ["a", "select current_user, current_setting('shop.tenant', true)"],
+      ["a", "reset role"],
+      ["b", "listen sold"],
+      ["a", "notify sold, 'one'"],
+      ["b", "told"],
+      ["a", "told"],
+      ["b", "insert into stock values (1, 1)"],
+      ["b", "selec"],
+      ["b", "deallocate all"],
+      ["b", { name: "same", text: "select 2" }],
+      ["c", "select 1"],
+    ]);
+    expect(outputs).toEqual([
+      null,
+      1,
+      null,
+      "9",
+      null,
+      "9",
+      "pg_catalog",
+      "1",
+      "2",
+      "1",
+      null,
+      null,
+      null,
+      "postgres,",
+      "clerk,one",
+      null,
+      null,
+      null,
+      [["sold", "one"]],
+      [],
+      '23505 duplicate key value violates unique constraint "stock_pkey"',
+      '42601 syntax error at or near "selec"',
+      null,
+      '26000 prepared statement "same" does not exist',
+      "53300 sorry, too many clients already",
+    ]);
+  },
+);
 
-test("a client keeps the settings that it makes up, however it names them", async () => {
+test("custom settings stay private to their session, whichever syntax sets them", async () => {
   const a = "?options=-c%20app.first%3D1";
   const all = ["app.first", "app.bound", "app.quoted", "app.two.dots"].map(
     (name) => `current_setting('${name}', true)`,
@@ -137,7 +140,7 @@ test("a client keeps the settings that it makes up, however it names them", asyn
   expect(outputs.slice(-2)).toEqual([",,,", "1,2,3,4"]);
 });
 
-test("a change between sessions with the same settings costs one statement", async () => {
+test("switching PGlite between sessions with equal settings costs one extra statement", async () => {
   // PostgreSQL numbers the transactions of its one session.
   const number = "select split_part(virtualxid, '/', 2) from pg_locks where locktype = 'virtualxid'";
   const outputs = await talk("default", "", [
@@ -171,7 +174,7 @@ test("a setting that a function changes stays with its session", async () => {
 test.each([
   ["discard all", []],
   ["deallocate all", [["sold", "one"]]],
-])("%s takes nothing from other clients", async (statement, reported) => {
+])("%s does not affect the prepared statements or LISTENs of other clients", async (statement, reported) => {
   const prepared = { name: "one", text: "select 1" };
   const outputs = await talk("default", "", [
     ["a", prepared],
@@ -195,7 +198,7 @@ test.each([
   ]);
 });
 
-test("a transaction lets others wait, and a connection that ends takes back what it has not committed", async () => {
+test("an open PGlite transaction blocks other clients, and is rolled back when its connection ends", async () => {
   const outputs = await talk("turns", "", [
     ["a", "begin"],
     ["a", "update stock set n = 0"],
@@ -214,7 +217,7 @@ test("a transaction lets others wait, and a connection that ends takes back what
   ]);
 });
 
-test("whoever waits for a transaction goes on as soon as that has ended", async () => {
+test("clients blocked by a transaction continue as soon as it commits", async () => {
   const file = fileOf(
     "next.sim.ts",
     `import pg from "pg";
@@ -245,7 +248,7 @@ export const system = defineSystem({
   expect(outcome.record.history.map(({ output, error }) => output ?? error)).toEqual([[9, 9]]);
 });
 
-test("what a schema sets for itself, as that of pg_dump does, is not there for clients", async () => {
+test("a search_path set by the schema script, as pg_dump does, does not affect clients", async () => {
   const file = fileOf(
     "dumped.sim.ts",
     talking("").replace(
@@ -313,7 +316,7 @@ async function speak(name: string, steps: readonly (readonly string[])[], settin
 const prepare = (statement: string): readonly string[] => [`P\0${statement}\0\0\0`, "H"];
 const EXECUTE = [`B${"\0".repeat(8)}`, `E${"\0".repeat(5)}`, "S"];
 
-test("a client that is silent once it has prepared a statement keeps nobody out, and may run it later", async () => {
+test("a client that prepares a statement and goes idle blocks nobody, and can execute it later", async () => {
   const outputs = await speak("prepared", [
     ["a", ...prepare("select 'a is here'")],
     ["b", ...prepare("select 'b is here'")],
@@ -331,7 +334,7 @@ test.each(
     ],
     2,
   ),
-)("a client that is gone after a mistake keeps nobody out: %s", async (name, server) => {
+)("a client that disconnects after a syntax error does not block others: %s", async (name, server) => {
   const steps = [
     ["a", ...prepare("selec")],
     ["a", "end"],
@@ -340,7 +343,7 @@ test.each(
   expect(await speak(`mistaken-${name}`, steps, server)).toEqual([["42601"], [], ["1", "Z"]]);
 });
 
-test("whoever has waited too long has an answer to each question", async () => {
+test("a client that times out behind a transaction gets 55P03 for each queued query", async () => {
   const waits = Array.from({ length: 14 }, () => ["c", "S"]);
   const outputs = await speak("refused", [
     ["a", "Qbegin\0"],
@@ -351,10 +354,12 @@ test("whoever has waited too long has an answer to each question", async () => {
   expect(outputs.at(-1)).toEqual(["55P03", "Z", "55P03", "Z", "55P03", "Z"]);
 });
 
-test.runIf(isFull)("transactions of an installed server meet in the same way each time", async () => {
-  const file = fileOf(
-    "meeting.sim.ts",
-    `import { setTimeout as wait } from "node:timers/promises";
+test.runIf(isFull)(
+  "concurrent transactions on installed PostgreSQL deadlock identically in a repeated run",
+  async () => {
+    const file = fileOf(
+      "meeting.sim.ts",
+      `import { setTimeout as wait } from "node:timers/promises";
 import pg from "pg";
 import { defineSystem, postgres } from "cache-sim/node";
 async function withClient(work) {
@@ -384,17 +389,18 @@ export const system = defineSystem({
   audit: "look",
 });
 `,
-  );
-  const extended = await load(file);
-  const plan = planOf(extended, { scenario: loadedScenario("crash-restart"), policy: file }, 1);
-  const first = await run(plan, optionsFor(extended, plan));
-  const outputs = first.record.history.map(({ f, output }) => (f === "buy" ? output : null));
-  // Two waited for each other, which ends one of them.
-  expect(outputs).toContain("40P01");
-  expect((await run(plan, optionsFor(extended, plan))).digest).toBe(first.digest);
-});
+    );
+    const extended = await load(file);
+    const plan = planOf(extended, { scenario: loadedScenario("crash-restart"), policy: file }, 1);
+    const first = await run(plan, optionsFor(extended, plan));
+    const outputs = first.record.history.map(({ f, output }) => (f === "buy" ? output : null));
+    // Two waited for each other, which ends one of them.
+    expect(outputs).toContain("40P01");
+    expect((await run(plan, optionsFor(extended, plan))).digest).toBe(first.digest);
+  },
+);
 
-test("a run is the same whatever the process has run before", async () => {
+test("a PGlite run is unaffected by earlier runs in the same process", async () => {
   const file = fileOf("same.sim.ts", talking(""));
   const extended = await load(file);
   const digestOf = async (scenario: string, seed: number) => {
@@ -417,7 +423,7 @@ test("a run is the same whatever the process has run before", async () => {
 test.each([
   ["selec", /system\.machines\.db: schema:2: syntax error at or near "selec"/],
   ["./nowhere.sql", /system\.machines\.db: schema: there is no \/.*nowhere\.sql; paths are relative to/],
-])("a schema with a mistake is named with the place: %s", async (schema, problem) => {
+])("an invalid schema is rejected with the location of the error: %s", async (schema, problem) => {
   const text = schema.startsWith(".") ? schema : `create table a (b int);\n${schema} 1;`;
   const file = fileOf(
     `schema-${schema.length}.sim.ts`,
@@ -466,7 +472,7 @@ test.each([
   expect(outputs.slice(4)).toEqual([left, expect.arrayContaining([code])]);
 });
 
-test("PGlite keeps the objects of sessions apart, or refuses", async () => {
+test("PGlite keeps temporary objects private to each session, and rejects what it cannot isolate", async () => {
   const like = (pattern: RegExp): unknown => expect.stringMatching(pattern);
   const steps = [
     ["a", "create temp table stock (id serial primary key, n int)", null],

@@ -38,21 +38,24 @@ const BODIES = {
 };
 const masked = (text: string): string => text.replaceAll(/\[private-[\da-f]{6}\]/g, "#");
 
-describe.each(["postgres", "mysql", "mongodb", "redis"] as const)("a copy of %s", (kind) => {
-  const hide = createPseudonymizer([{ kind, body: BODIES[kind] }], PUBLIC);
+describe.each(["postgres", "mysql", "mongodb", "redis"] as const)(
+  "pseudonyms for data copied from %s",
+  (kind) => {
+    const hide = createPseudonymizer([{ kind, body: BODIES[kind] }], PUBLIC);
 
-  test("gives each private value its own pseudonym, which a second pass keeps", () => {
-    const names = [...PRIVATE, "Brambleworth"].map(hide);
-    expect(names.map(masked)).toEqual(names.map(() => "#"));
-    expect(new Set(names).size).toBe(names.length);
-    expect(names.map(hide)).toEqual(names);
-  });
+    test("each private value gets a distinct pseudonym, which a second pass leaves unchanged", () => {
+      const names = [...PRIVATE, "Brambleworth"].map(hide);
+      expect(names.map(masked)).toEqual(names.map(() => "#"));
+      expect(new Set(names).size).toBe(names.length);
+      expect(names.map(hide)).toEqual(names);
+    });
 
-  test("leaves public words, amounts and times readable", () => {
-    const texts = [...VISIBLE, "members", "Mark", "ARCHIVE"];
-    expect(texts.map(hide)).toEqual(texts);
-  });
-});
+    test("public words, amounts and times stay readable", () => {
+      const texts = [...VISIBLE, "members", "Mark", "ARCHIVE"];
+      expect(texts.map(hide)).toEqual(texts);
+    });
+  },
+);
 
 const hide = createPseudonymizer([{ kind: "postgres", body: BODIES.postgres }], PUBLIC);
 
@@ -64,7 +67,7 @@ test.each([
   [String.raw`["\"Mark Long\"\nHIV","Mark","Long"]`, String.raw`["\"#\"\n#","Mark","Long"]`],
   [`cursor=${btoa("id:Brambleworth")}`, "cursor=#"],
   [`\\x${Buffer.from("Brambleworth").toString("hex")}`, "#"],
-])("a transformed value is replaced in %j", (text, expected) => {
+])("a re-cased, truncated or encoded private value is replaced in %j", (text, expected) => {
   expect(masked(hide(text))).toBe(expected);
 });
 
@@ -75,7 +78,7 @@ test.each(["Zo%C3%AB+O%27Harrowgate", "Zoë O&#39;Harrowgate", String.raw`Zo\u00
   },
 );
 
-test("a pseudonym cannot be computed without the other rows", () => {
+test("the same value gets a different pseudonym in a database with different rows", () => {
   const guess = createPseudonymizer(
     [{ kind: "redis", body: Buffer.from(latin1Command(["SET", "a", "HIV"])) }],
     [],

@@ -12,7 +12,7 @@ const empty = (names: readonly string[]): Files => Object.fromEntries(names.map(
 const namesIn = (files: Files, schema?: string) => read(files, schema).scripts.map(({ name }) => name);
 const sqlOf = (statements: readonly Statement[]) => statements.map(({ sql }) => sql);
 
-describe("statements", () => {
+describe("SQL script parsing", () => {
   test.each([
     `select 'a;''b', "c;""d"`,
     String.raw`select E'a\';b', 'c\'`,
@@ -22,19 +22,22 @@ describe("statements", () => {
     "create function f() returns int begin atomic select case when true then 1 end; select 2; end",
     "select '\n-- migrate:down\n\\connect a\n'",
     "begin",
-  ])("%j is one", (sql) => {
+  ])("%j is a single statement", (sql) => {
     expect(sqlOf(splitSql(`${sql};;\nselect 0`))).toEqual([sql, "select 0"]);
   });
 
-  test.each(["select 'a; b", "select $$a; b", "/* a; b"])("%j is left to PostgreSQL", (sql) => {
-    expect(sqlOf(splitSql(sql))).toEqual([sql]);
-  });
+  test.each(["select 'a; b", "select $$a; b", "/* a; b"])(
+    "the unterminated text %j is passed on unsplit",
+    (sql) => {
+      expect(sqlOf(splitSql(sql))).toEqual([sql]);
+    },
+  );
 
-  test("backslashes escape in all strings of an old dump", () => {
+  test("backslashes escape quotes after standard_conforming_strings = off", () => {
     expect(splitSql(String.raw`set standard_conforming_strings = off; select 'a\';b'`)).toHaveLength(2);
   });
 
-  test("the rows of a COPY are not SQL", () => {
+  test("the data rows of a COPY are not parsed as SQL", () => {
     expect(splitSql("\nCOPY t (a) FROM stdin;\nit's;\n\\\\.\n\\.\nselect 1")).toMatchObject([
       { sql: "COPY t (a) FROM stdin", line: 2, rows: { text: "it's;\n\\\\.\n", line: 3 } },
       { sql: "select 1", line: 6 },
@@ -54,7 +57,7 @@ describe("statements", () => {
     expect(sqlOf(splitSql(`${up}\nselect 1\n${down}\nselect 2;\n\\gexec`))).toEqual(["select 1"]);
   });
 
-  test("the down section may come first", () => {
+  test("only the up section runs, even if the down section comes first", () => {
     expect(sqlOf(splitSql("-- Down Migration\nselect 2;\n-- Up Migration\nselect 1;"))).toEqual(["select 1"]);
   });
 
@@ -76,7 +79,7 @@ describe("statements", () => {
   });
 });
 
-describe("folders", () => {
+describe("migration folders", () => {
   test.each([
     ["golang-migrate", ["2_b.up.sql", "10_c.up.sql"], ["2_b.down.sql", "notes.txt"]],
     [
@@ -106,14 +109,14 @@ describe("folders", () => {
       ["U2__c.sql", "afterMigrateError.sql", "V3__e.java"],
     ],
     ["Flyway's baseline", ["B2__all.sql", "V3__c.sql"], ["B1__all.sql", "V1__a.sql", "V2__b.sql"]],
-  ])("%s: %j run in this order, and %j are named", (_, taken, others) => {
+  ])("%s: %j run in this order, and %j are reported as skipped", (_, taken, others) => {
     const { scripts, notes } = read(empty([...others, ...taken]));
     expect(scripts.map(({ name }) => name)).toEqual(taken);
     const named = notes.flatMap((note) => /^skipped in \.: (.*?) \(/.exec(note)?.[1]?.split(", "));
     expect(new Set(named)).toEqual(new Set(others));
   });
 
-  test("Drizzle's journal decides", () => {
+  test("Drizzle's _journal.json determines which migrations run, and their order", () => {
     const journal = JSON.stringify({ entries: [{ tag: "1_b" }, { tag: "1_a" }] });
     const { scripts, notes } = read({
       ...empty(["1_a.sql", "1_b.sql", "2.sql"]),
@@ -123,20 +126,20 @@ describe("folders", () => {
     expect(notes[0]).toBe("skipped in .: 2.sql (not listed in the migration tool's journal or plan file)");
   });
 
-  test("Sqitch's plan decides", () => {
+  test("sqitch.plan determines which migrations run, and their order", () => {
     const plan = "%project=shop\n\nusers 2026 # a\nitems [users] 2026\n@v1 2026\nusers [users@v1] 2026\n";
     const order = ["deploy/users@v1.sql", "deploy/items.sql", "deploy/users.sql"];
     expect(namesIn({ ...empty([...order, "verify/users.sql"]), "sqitch.plan": plan })).toEqual(order);
   });
 
-  test("a checkpoint of Atlas replaces what is before it", () => {
+  test("an Atlas checkpoint replaces the earlier migrations", () => {
     const { scripts, notes } = read({ "1.sql": "", "2.sql": "-- atlas:checkpoint\n", "3.sql": "" });
     expect(scripts.map(({ name }) => name)).toEqual(["2.sql", "3.sql"]);
     expect(notes).toEqual(["skipped in .: 1.sql (replaced by a later baseline)"]);
   });
 });
 
-describe("files", () => {
+describe("schema files", () => {
   test.each([
     ["db/schema.sql", "db/schema.sql"],
     ["schema.sql", "schema.sql"],
@@ -148,7 +151,7 @@ describe("files", () => {
   });
 
   test.each(["db/shema.sql", "shema.sql", "db/migrations", "./my db"])(
-    "the schema %j is a path that leads nowhere",
+    "the schema %j is rejected as a missing path",
     (schema) => {
       expect(() => read(empty(["db/schema.sql"]), schema)).toThrow(/^schema: there is no /);
     },
@@ -161,13 +164,13 @@ describe("files", () => {
     },
   );
 
-  test("UTF-16 with the line ends of Windows is read as any other text", () => {
+  test("a UTF-16 file with CRLF line endings is read like its UTF-8 equivalent", () => {
     const text = "-- migrate:up\nselect 'é\n';\n-- migrate:down\nselect 2;";
     const saved = Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`, "utf16le");
     expect(read({ "1.sql": saved })).toEqual(read({ "1.sql": text }));
   });
 
-  test("included files keep their names and lines", () => {
+  test("statements from an included file keep that file's name and line numbers", () => {
     const { scripts, notes } = read({
       "a.sql": "\\set ON_ERROR_STOP on\n\\ir parts/b.sql",
       "parts/b.sql": "\nselect 1",
@@ -187,7 +190,7 @@ describe("files", () => {
     [{ "schema.prisma": "" }, "schema.prisma", /is not SQL: give the folder of your migrations/],
     [{ "m/1.down.sql": "" }, "m", /has no \.sql files that build a schema/],
     [{ "meta/_journal.json": "<<<<" }, ".", /is not a journal of Drizzle/],
-  ])("%j is refused with the cause", (files, schema, problem) => {
+  ])("the unusable schema %j is rejected with the cause", (files, schema, problem) => {
     expect(() => read(files, schema)).toThrow(problem);
   });
 });

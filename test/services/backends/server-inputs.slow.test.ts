@@ -31,7 +31,7 @@ test.each([
   { what: "reads", file: "old.csv", sql: "select pg_read_file('FOLDER/old.csv')" },
   { what: "looks for in vain", file: "new.csv", sql: "select pg_stat_file('FOLDER/new.csv', true)" },
   { what: "would list", file: "new.csv", sql: "select pg_ls_dir('FOLDER')" },
-])("a result holds until a file changes that the server $what", async ({ file, sql }) => {
+])("a cached result is invalidated by a change to a file that the server $what", async ({ file, sql }) => {
   const folder = folderOf({ "old.csv": "winter" });
   chmodSync(folder, 0o755);
   expect(await kept(folder, () => (query(sql.replace("FOLDER", folder)), "first"))).toBe("first");
@@ -40,13 +40,13 @@ test.each([
   expect(await kept(folder, () => "third")).toBe("third");
 });
 
-test("nobody knows what a command of the server reads", async () => {
+test("COPY TO PROGRAM marks the server's inputs as unknown", async () => {
   const isUnknown = async (sql: string) => hasUnknownInput((await withOwnInputs(async () => query(sql)))[1]);
   expect(await isUnknown("select 1")).toBe(false);
   expect(await isUnknown("copy (select 1 where false) to program 'true'; select 1")).toBe(true);
 });
 
-test("no result is kept of work in which the server had no room, even if that was caught", async () => {
+test("a result is not cached if the server's disk was full, even if the error was caught", async () => {
   const key = randomUUID();
   function refused(): string {
     expect(() => query("copy (select 1) to '/dev/full'")).toThrow(FullDiskError);

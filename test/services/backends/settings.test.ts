@@ -48,7 +48,7 @@ test("behavioural settings are applied, and rejected or unknown ones are reporte
   expect(state).toEqual({ lock_timeout: "5", own_timeout: "1", odd: "off", log_level: "0" });
 });
 
-test("a server that hides its settings is reported", async () => {
+test("a warning is given if the recorded server's settings could not be read", async () => {
   const { notes } = await match({ ...profileOf({}), isRestricted: true }, {});
   expect(notes).toEqual([expect.stringContaining("may not read the server's settings")]);
 });
@@ -62,12 +62,15 @@ test.each([
   ["app.exports", "C:\\exports"],
   ["app.hook", "gzip -9"],
   ["app.backup_command", "backup"],
-])("%s = %s is named, but never stored, applied or printed", async (name, value) => {
-  const recorded = profileOf({ [name]: value });
-  const result = await match(recorded, { [name]: "" });
-  expect(result).toEqual({ accepted: {}, notes: [expect.stringContaining(`${name}: not copied`)] });
-  expect(JSON.stringify([recorded, result])).not.toContain(JSON.stringify(value).slice(1));
-});
+])(
+  "the sensitive setting %s = %s is reported by name, and its value is never stored or applied",
+  async (name, value) => {
+    const recorded = profileOf({ [name]: value });
+    const result = await match(recorded, { [name]: "" });
+    expect(result).toEqual({ accepted: {}, notes: [expect.stringContaining(`${name}: not copied`)] });
+    expect(JSON.stringify([recorded, result])).not.toContain(JSON.stringify(value).slice(1));
+  },
+);
 
 test.each([
   ["TimeZone", "America/Argentina/Buenos_Aires"],
@@ -76,7 +79,7 @@ test.each([
   ["default_time_zone", "-03:30"],
   ["save", "60 1 10 500"],
   ["app.profile", "staging"],
-])("%s = %s may be applied", (name, value) => {
+])("the setting %s = %s is not treated as sensitive", (name, value) => {
   expect(isSensitive(name, value)).toBe(false);
 });
 
@@ -85,8 +88,11 @@ test.each([
   ["PostgreSQL 17.2", "PostgreSQL 15.1", /17\.2.*15\.1.*conda install -c conda-forge postgresql=17$/],
   ["MariaDB 10.6.1", "MariaDB 10.11.2", /10\.6\.1.*10\.11\.2$/],
   ["MySQL 8.4.3", "MariaDB 10.11.2", /MySQL 8\.4\.3.*MariaDB 10\.11\.2.*mysql-server=8\.4$/],
-])("the note for a copy of %s on %s matches %s", (recorded, simulated, note) => {
-  const parse = (text: string) =>
-    ({ product: text.split(" ")[0], version: text.split(" ")[1] }) as ServerProfile;
-  expect(versionDifference(parse(recorded), parse(simulated)) ?? "").toMatch(note);
-});
+])(
+  "the version warning for data recorded on %s and simulated on %s matches %s",
+  (recorded, simulated, note) => {
+    const parse = (text: string) =>
+      ({ product: text.split(" ")[0], version: text.split(" ")[1] }) as ServerProfile;
+    expect(versionDifference(parse(recorded), parse(simulated)) ?? "").toMatch(note);
+  },
+);

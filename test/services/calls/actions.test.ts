@@ -90,9 +90,12 @@ describe.each([
   ["postgres", IN_POSTGRES],
   ["mysql", IN_MYSQL],
 ] as const)("%s", (dialect, rows) => {
-  test.each([...IN_BOTH, ...rows])("classifies %j", (sql, action) => {
-    expect(sqlRequest(dialect, sql, [], new Secrets()).action).toEqual(action);
-  });
+  test.each([...IN_BOTH, ...rows])(
+    "sqlRequest finds the transaction or write action of %j",
+    (sql, action) => {
+      expect(sqlRequest(dialect, sql, [], new Secrets()).action).toEqual(action);
+    },
+  );
 });
 
 const READY = message("Z", Buffer.from("I"));
@@ -167,7 +170,7 @@ test.each([
   [["INSERT 0 1"], undefined],
   [["UPDATE 0", "UPDATE 0"], "no-match"],
   [["UPDATE 1", "UPDATE 0", "UPDATE 0"], undefined],
-])("the command tags %j give noChange: %s", (tags, expected) => {
+])("the PostgreSQL command tags %j set the response's noChange field to %s", (tags, expected) => {
   expect(postgresCalls(["", ...tags]).map(({ answer }) => answer?.noChange)).toEqual([expected]);
 });
 
@@ -215,10 +218,13 @@ test.each<[object, object, DatabaseAction, string?]>([
     { write: "delete" },
     "no-match",
   ],
-])("MongoDB: classifies %j with the reply %j", (...[command, reply, action, noChange]) => {
-  const calls = decodeCalls([
-    ["client", mongodbMessage(command)],
-    ["server", mongodbMessage({ ...reply, ok: 1 })],
-  ]);
-  expect(calls.map((call) => [call.action, call.answer?.noChange])).toEqual([[action, noChange]]);
-});
+])(
+  "MongoDB: the command %j with the reply %j is classified as the expected action",
+  (...[command, reply, action, noChange]) => {
+    const calls = decodeCalls([
+      ["client", mongodbMessage(command)],
+      ["server", mongodbMessage({ ...reply, ok: 1 })],
+    ]);
+    expect(calls.map((call) => [call.action, call.answer?.noChange])).toEqual([[action, noChange]]);
+  },
+);

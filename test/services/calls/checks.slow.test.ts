@@ -95,7 +95,7 @@ test.each([
   expect(record.checkFindings).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
 });
 
-test("a machine file that fails on duplicates has them checked in every scenario, until it names all-or-none", async () => {
+test('no-duplicate-effects: "fail" adds the invariant to the plan, unless all-or-none is also set', async () => {
   const named = async (name: string, checks: object) =>
     (await prepare(systemOf(name, "", checks), "tick", 1))[0].invariants;
   expect(await named("old", { "no-duplicate-effects": "fail" })).toContain("no-duplicate-effects");
@@ -115,18 +115,21 @@ test.each<[string, string, string, number, object?]>([
   ["subscribeOnce", "does not subscribe to redis again", redis, 1, down("crash", "redis")],
   ["relay", "drops requests on SIGTERM", web, 1, SIGTERM],
   ["exit", "drops requests on SIGTERM", web, 1, SIGTERM],
-])("%s: app %s, and the replay names the line", async (route, text, system, count, fault?) => {
-  const [plan, options] = await prepare(system, route, count, fault);
-  const [light, { outcome }] = [await run(plan, options), await replay(plan, options)];
-  for (const { record } of [light, outcome])
-    expect(warningsOf(record)).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
-  expect((await run(plan, { ...options, warns: false })).digest).toBe(light.digest);
-  const places = [...String(warningsOf(outcome.record)[0]?.notes).matchAll(/app\.mjs:(\d+)/g)];
-  const routes = places.map(([, line]) =>
-    lines.slice(0, Number(line)).findLast((each) => /^ {2}\w+:/.test(each)),
-  );
-  expect(routes).toContainEqual(expect.stringContaining(` ${route}:`));
-});
+])(
+  "route %s: the warning says that app %s, and a replay names the source line",
+  async (route, text, system, count, fault?) => {
+    const [plan, options] = await prepare(system, route, count, fault);
+    const [light, { outcome }] = [await run(plan, options), await replay(plan, options)];
+    for (const { record } of [light, outcome])
+      expect(warningsOf(record)).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
+    expect((await run(plan, { ...options, warns: false })).digest).toBe(light.digest);
+    const places = [...String(warningsOf(outcome.record)[0]?.notes).matchAll(/app\.mjs:(\d+)/g)];
+    const routes = places.map(([, line]) =>
+      lines.slice(0, Number(line)).findLast((each) => /^ {2}\w+:/.test(each)),
+    );
+    expect(routes).toContainEqual(expect.stringContaining(` ${route}:`));
+  },
+);
 
 test.each<[string, string, number, object?]>([
   ["chargeWithKey", web, 1],
@@ -148,14 +151,14 @@ test.each<[string, string, number, object?]>([
   ["backOff", redis, 6, down("crash", "redis")],
   ["subscribe", redis, 6, down("crash", "redis")],
   ["drain", web, 1, SIGTERM],
-])("%s is no mistake", async (route, system, count, fault?) => {
+])("the correct route %s triggers no built-in check", async (route, system, count, fault?) => {
   const [plan, options] = await prepare(system, route, count, fault);
   const { record } = await run(withDuplicates(plan), options);
   expect(record.history.filter(({ error }) => error?.includes("500"))).toEqual([]);
   expect(record.checkFindings).toBeUndefined();
 });
 
-test("a check can fail runs or be off, and a misspelt one is refused", async () => {
+test('a built-in check can be set to "fail" or "off", and a misspelt name is rejected', async () => {
   const [plan, options] = await prepare(systemOf("fail", "", { "no-leaks": "fail" }), "tick", 6);
   const { violations, record } = await run(plan, { ...options, warns: false });
   expect([violations, warningsOf(record)]).toMatchObject([[{ invariant: "no-leaks" }], []]);
@@ -168,31 +171,34 @@ test("a check can fail runs or be off, and a misspelt one is refused", async () 
 
 const alone = systemOf("alone", "");
 
-test.runIf(isFull)("a campaign warns and passes, and its command shows the line", async () => {
-  const file = join(emptyFolder(), "report.json");
-  const { code, stdout } = await cli([
-    "run",
-    "calm",
-    "--system",
-    alone,
-    "--seed",
-    "1",
-    "--workers",
-    "1",
-    "--output",
-    `json=${file}`,
-  ]);
-  const [warning] = readDocument(file).warnings ?? [];
-  expect([code, warning]).toMatchObject([0, { name: "no-leaks", seed: 1 }]);
-  expect(stdout).toMatch(/app leaks intervals of 1000 ms\n.*\n {2}At test\/fixtures\/checks\/app\.mjs:\d+/);
-  expect(stdout).toContain(`Call clearInterval on every path.\n  ${warning?.replay}`);
-  expect(await cli(warning?.replay.split(" ").slice(2) ?? [])).toMatchObject({
-    code: 0,
-    stdout: expect.stringContaining(`At ${APP}:`),
-  });
-});
+test.runIf(isFull)(
+  "run reports a leak as a warning and exits 0, and its replay command shows the source line",
+  async () => {
+    const file = join(emptyFolder(), "report.json");
+    const { code, stdout } = await cli([
+      "run",
+      "calm",
+      "--system",
+      alone,
+      "--seed",
+      "1",
+      "--workers",
+      "1",
+      "--output",
+      `json=${file}`,
+    ]);
+    const [warning] = readDocument(file).warnings ?? [];
+    expect([code, warning]).toMatchObject([0, { name: "no-leaks", seed: 1 }]);
+    expect(stdout).toMatch(/app leaks intervals of 1000 ms\n.*\n {2}At test\/fixtures\/checks\/app\.mjs:\d+/);
+    expect(stdout).toContain(`Call clearInterval on every path.\n  ${warning?.replay}`);
+    expect(await cli(warning?.replay.split(" ").slice(2) ?? [])).toMatchObject({
+      code: 0,
+      stdout: expect.stringContaining(`At ${APP}:`),
+    });
+  },
+);
 
-test("a test warns once, and passes", async () => {
+test("checkScenario warns once about a leak across two seeds, and passes", async () => {
   const warn = vi.spyOn(console, "warn").mockReturnValue();
   onTestFinished(() => warn.mockRestore());
   expect(await checkScenario(await load(alone), "leaks", "calm", { system: alone, seeds: 2 })).toBeNull();

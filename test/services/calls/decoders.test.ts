@@ -65,11 +65,12 @@ describe.each<[string, Write[], string[]]>([
     ],
   ],
 ])("%s", (_name, writes, expected) => {
-  test.each([1, 2, 7, Infinity])("in pieces of %d bytes", (size) =>
-    expect(decode(writes, size)).toEqual(expected),
+  test.each([1, 2, 7, Infinity])(
+    "decodes the same calls when the stream arrives in chunks of %d bytes",
+    (size) => expect(decode(writes, size)).toEqual(expected),
   );
 
-  test("keeps its calls whatever bytes follow", () => {
+  test("already decoded calls are unchanged by random bytes that follow", () => {
     const noise = fc.array(
       fc.tuple(fc.constantFrom<Side>("client", "server"), fc.uint8Array({ maxLength: 30 })),
     );
@@ -82,7 +83,7 @@ describe.each<[string, Write[], string[]]>([
   });
 });
 
-test("of two answers in one write, only the one that was read has arrived", () => {
+test("if a client reads only the first of two responses in one write, the second counts as lost", () => {
   expect(decode(GETS, Infinity, 8)).toEqual(["GET a → nil", "GET b → lost"]);
 });
 
@@ -90,7 +91,7 @@ test.each([
   "\0\r\n",
   "HTTP/1.1 200 x\r\nContent-Length: -39\r\n\r\nab",
   "HTTP/1.1 200 x\r\nTransfer-Encoding: chunked\r\n\r\n-6\r\nab",
-])("a malformed answer is shown as bytes: %j", (answer) => {
+])("a malformed HTTP response is shown as raw bytes: %j", (answer) => {
   const shown = answer.replace("\0", "\\x00").replaceAll(/\s+/g, " ").trim();
   expect(
     decode([
@@ -114,7 +115,7 @@ test.each([
     ["t"],
   ],
   ["delete from t where id = E'\\''", "delete from t where id = ?", [], ["t"]],
-])("the kind and the tables of %j", (sql, kind, reads, writes) => {
+])("sqlRequest normalizes %j and lists the tables that it reads and writes", (sql, kind, reads, writes) => {
   expect(sqlRequest("postgres", sql, [], new Secrets())).toMatchObject({ kind, access: { reads, writes } });
 });
 

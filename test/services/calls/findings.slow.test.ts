@@ -69,13 +69,16 @@ test.each([
     10,
     "renamed a file to diary.txt",
   ],
-])("names the file and the line of what a power loss has undone: %s", async (store, line, text) => {
-  const { stdout, findings } = await run(projectOf(diaryOf(store)), "outage.yaml", "--seeds", "1..4");
-  expect(findings.map(({ diagnosis }) => diagnosis?.source)).toEqual([{ file: "diary.mjs", line }]);
-  expect(stdout).toContain(`Likely cause: diary ${text} at diary.mjs:${line} and had not synced`);
-  expect(stdout).toMatch(/fault begins: power-loss.*\n.* diary +LOSES that/);
-  expect(stdout).not.toMatch(/CRASHES|final#1 +POST/);
-});
+])(
+  "the report names the source line of an unsynced write lost in a power loss: %s",
+  async (store, line, text) => {
+    const { stdout, findings } = await run(projectOf(diaryOf(store)), "outage.yaml", "--seeds", "1..4");
+    expect(findings.map(({ diagnosis }) => diagnosis?.source)).toEqual([{ file: "diary.mjs", line }]);
+    expect(stdout).toContain(`Likely cause: diary ${text} at diary.mjs:${line} and had not synced`);
+    expect(stdout).toMatch(/fault begins: power-loss.*\n.* diary +LOSES that/);
+    expect(stdout).not.toMatch(/CRASHES|final#1 +POST/);
+  },
+);
 
 const quiet = (name: string): string =>
   `name: ${name}\nstory: Nothing goes wrong.\nworkload: { clients: 1, operations: 8 }`;
@@ -89,7 +92,7 @@ const SERVER = `import { createServer } from "node:http";
   }).listen(80);`;
 
 test.runIf(isFull)(
-  "two errors under two scenarios are two findings, with the user's lines, their own commands and lasting ids",
+  "two errors in two scenarios give two findings whose ids survive a shift of source lines",
   async () => {
     const cwd = projectOf({
       "day.yaml": quiet("day"),

@@ -10,7 +10,7 @@ test.each([
   [[{ query: "{ a }" }, { query: "mutation { b }" }], "write"],
   [{ query: "query planning" }, undefined],
   [{ query: { match: "all" } }, undefined],
-])("the request %j is a %s", (body, access) => {
+])("graphqlAccess classifies the request %j as %s", (body, access) => {
   expect(graphqlAccess(JSON.stringify(body))).toBe(access);
 });
 
@@ -38,11 +38,11 @@ test.each([
   [failed("Connection terminated unexpectedly"), 500],
   [failed("Cannot read properties of undefined"), 500],
   [failed("Forbidden", {}, ["add", "owner"]), 500],
-])("the GraphQL answer %j counts as %d", (body, status) => {
+])("the GraphQL response %j maps to HTTP status %d", (body, status) => {
   expect(graphqlStatus(200, body)).toBe(status);
 });
 
-test("a batch of tRPC has the worst status of its calls", () => {
+test("a tRPC batch gets the worst status of its calls", () => {
   const error = { data: { httpStatus: 409 } };
   expect(trpcStatus(207, [{ result: {} }, { error }])).toBe(409);
   expect(trpcStatus(200, [{ error: { json: error } }])).toBe(409);

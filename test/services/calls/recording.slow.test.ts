@@ -52,7 +52,7 @@ beforeAll(async () => {
   replayed = await runSteps(STEPS);
 });
 
-test("a call inside TLS has its parent, its kind, its line and its four moments", () => {
+test("a call over TLS is recorded with its parent, route, source line and four ordered timestamps", () => {
   const [outer, inner] = callsOf("/17") as [Call, Call];
   expect([outer, inner].map(exchangeText)).toEqual(["GET api/17 → 200 rate 7", "GET bank/rates/17 → 200 7"]);
   expect(inner).toMatchObject({
@@ -87,18 +87,18 @@ test.each([
   ["/reset", { fate: "reset", problem: "ECONNRESET" }],
   [":83", { fate: "late", answer: { status: "201" } }],
   [":84", { fate: "refused", problem: "ECONNREFUSED", kind: "connect" }],
-])("the fate of %s", (step, expected) => {
+])("the call %s is recorded with its outcome and source line", (step, expected) => {
   expect(callsOf(step)).toMatchObject([expected]);
   expect(callsOf(step).map(sourceText)).toEqual([expect.stringContaining("fetch(")]);
 });
 
-test("a caller that ends has crashed, and one that waits to the end has not", async () => {
+test("a pending call is marked crashed if its caller exits, and open if the run ends first", async () => {
   expect(callsOf("/exit").map(({ fate }) => fate)).toEqual(["reset", "crashed"]);
   expect((await runSteps(["hang"])).calls).toMatchObject([{ fate: "open", endedAt: null }]);
 });
 
 test.each(["queue", "streams"])(
-  "requests that share a connection keep their lines and children: %s",
+  "requests that share a connection keep their own source lines and child calls: %s",
   (step) => {
     for (const path of ["/first", "/second"]) {
       const [outer, inner] = callsOf(step).filter(({ kind }) => kind.endsWith(path)) as [Call, Call];
@@ -108,13 +108,13 @@ test.each(["queue", "streams"])(
   },
 );
 
-test("a call that is reset does not get the line that has opened its connection", async () => {
+test("a reset call is attributed to the line that wrote it, not the line that connected", async () => {
   expect((await runSteps(["broken"])).calls.map(sourceText)).toEqual([
     expect.stringContaining("socket.write("),
   ]);
 });
 
-test("HTTP/2 has bodies, continued headers and cancelled streams", () => {
+test("HTTP/2 bodies, CONTINUATION headers and cancelled streams are recorded", () => {
   expect(callsOf("streams").filter(({ protocol }) => protocol === "http2")).toMatchObject([
     { fate: "abandoned" },
     { fate: "answered", request: { headers: { "x-long": "long ".repeat(6000) } } },
@@ -130,18 +130,18 @@ test("compressed WebSocket messages are read in both directions", () => {
   ]);
 });
 
-test("an unknown protocol is shown as bytes, and its kind is its line", () => {
+test("a call in an unknown protocol is shown as bytes and labelled by its source line", () => {
   expect(callsOf("bytes").map(exchangeText)).toEqual(["\\x01 → delivered", "\\x01 → delivered"]);
   expect(callsOf("bytes")[1]?.kind).toMatch(/^write at test\/fixtures\/calls\/api\.mjs:\d+$/);
 });
 
-test("recording changes nothing, not even stack traces or the offsets of buffers", async () => {
+test("recording calls does not change a run, including stack traces and buffer offsets", async () => {
   // Not the first run, in which the loader takes buffers too.
   await expectSameWithoutCalls(registry, await runSteps(STEPS));
 });
 
 test.each([true, "inline"] as const)(
-  "a line leads through the source map of a build: %s",
+  "a call's source line is resolved through the source map (sourcemap: %s)",
   async (sourcemap) => {
     const input = fileOf(
       "source.ts",
@@ -158,7 +158,7 @@ test.each([true, "inline"] as const)(
   },
 );
 
-test("the story of an uncaught error has the answer that led to it", async () => {
+test("the report of an uncaught error shows the response that led to it", async () => {
   const failed = await runSteps(["/throw"]);
   const stories = failed.outcome.violations.flatMap((violation) =>
     renderStoryOf(failed, violation, plainPage),
@@ -197,7 +197,7 @@ test("OTLP nests the spans of an operation across services", () => {
   expect(spans.filter((span) => chainOf(span)[0]?.parentSpanId !== undefined)).toEqual([]);
 });
 
-test("no report has a secret", async () => {
+test("secrets are hidden in every report format", async () => {
   const failed = await runCalls(registry, SYSTEM, [{ f: "login", input: { password: "s3cr3t-input" } }]);
   expect(JSON.stringify(failed.events)).toContain("s3cr3t-bearer");
   const [plan, html] = [fileOf("login.plan.json", planText(failed.outcome.plan)), fileOf("login.html", "")];

@@ -22,12 +22,12 @@ function runOf(invariant: string) {
   return { plan, replayed, violations };
 }
 
-test("the shop shows its five bugs, and no other", () => {
+test("the example shop violates exactly the five invariants of its planted bugs", () => {
   expect(new Set(runs.keys())).toEqual(new Set(SHOP_INVARIANTS));
 });
 
 describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
-  test("the story names a line that the repair changes", () => {
+  test("the failure report names a source line that the fix changes", () => {
     const { replayed, violations } = runOf(invariant);
     for (const violation of violations) {
       const { observation, steps } = describeCalls(callStory(replayed, violation));
@@ -39,18 +39,21 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
   });
 
   // Shrinking takes minutes for each bug. A release check shrinks only one bug, and the scheduled checks shrink all five.
-  test.runIf(hasManySeeds || invariant === "nobody pays twice")("so do shrink and explain", async () => {
-    const whole = fileOf("whole.plan.json", JSON.stringify(runOf(invariant).plan));
-    const plan = fileOf("shrunk.plan.json", "");
-    const shrunk = await cli(["shrink", whole, "--invariant", invariant, "--out", plan]);
-    const explained = await cli(["explain", plan, "--invariant", invariant, "--runs", "1"]);
-    for (const { stdout } of [shrunk, explained])
-      expect(stdout.split("Also seen")[0]).toMatch(repairedLines(invariant));
-    expect(explained.stdout).not.toContain("had heard of it");
-  });
+  test.runIf(hasManySeeds || invariant === "nobody pays twice")(
+    "shrink and explain name a source line that the fix changes",
+    async () => {
+      const whole = fileOf("whole.plan.json", JSON.stringify(runOf(invariant).plan));
+      const plan = fileOf("shrunk.plan.json", "");
+      const shrunk = await cli(["shrink", whole, "--invariant", invariant, "--out", plan]);
+      const explained = await cli(["explain", plan, "--invariant", invariant, "--runs", "1"]);
+      for (const { stdout } of [shrunk, explained])
+        expect(stdout.split("Also seen")[0]).toMatch(repairedLines(invariant));
+      expect(explained.stdout).not.toContain("had heard of it");
+    },
+  );
 });
 
-test("an order that is paid twice has reached the database, the provider and Redis", () => {
+test("a double-paid order is reported as having reached the database, payment service and Redis", () => {
   const { replayed, violations } = runOf("nobody pays twice");
   for (const violation of violations) {
     const ends = replayed.events.filter(

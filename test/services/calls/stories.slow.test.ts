@@ -40,13 +40,13 @@ async function reportOf(secondMs: number, faults: Plan["faults"]): Promise<strin
   return renderReplay(replayed, replayed.outcome.digest, () => null, "none", plainPage).join("\n");
 }
 
-test("a lost update of a missing key is the story, in no words of the cache", async () => {
+test("the report of a lost update shows the read and the write, without cache-specific terms", async () => {
   const report = await reportOf(2000, []);
   expect(report).toMatch(/^clients \(c.#1\) read visits .* and then wrote visits/m);
   expect(report).not.toMatch(/k1|each key|write-ahead|0 sent/);
 });
 
-test("the story of a lost write has the crash that came after it", async () => {
+test("the report of a lost write shows the power loss that followed it", async () => {
   const [story] = (await reportOf(8000, [{ kind: "power-loss", startMs: 3000, endMs: 3100 }])).split(
     "\nmachines",
   );

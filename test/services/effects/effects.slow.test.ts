@@ -143,10 +143,10 @@ test.each(
     ],
     3,
   ),
-)("invariants get the effects on %s, across a crash", async (name, crashed) => {
+)("invariants see the data changes in %s, even across a crash", async (name, crashed) => {
   expect(await recorded(name, crashed)).toBe("1 first,1 second");
 });
 
-test("effectsOf names the setting that it needs", async () => {
+test("effectsOf throws and names recordsEffects if that setting is off", async () => {
   await expect(recorded("files", "api", false)).rejects.toThrow("add recordsEffects: true");
 });

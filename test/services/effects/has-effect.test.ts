@@ -24,11 +24,14 @@ test.each([
   ["POST /cards", "UPDATE sessions SET flash = ?", "UPDATE 1", false],
   ["POST /cards", "UPDATE cards SET name = ?", "UPDATE 0", false],
   ["POST /cards", LAST_SEEN, "UPDATE 1", false],
-])("%s with %s and %s has an effect: %s", (label, statement, answer, expected) => {
-  expect(hasEffect(label, changesOf(statement, answer), [changesOf(LAST_SEEN)])).toBe(expected);
-});
+])(
+  "hasEffect for %s with the statement %s and the response %s returns %s",
+  (label, statement, answer, expected) => {
+    expect(hasEffect(label, changesOf(statement, answer), [changesOf(LAST_SEEN)])).toBe(expected);
+  },
+);
 
-test("a key is an effect, but does not make a search a write", () => {
+test("a Redis SET by a search counts for hasEffect, but not for hasEffectInDatabase", () => {
   const changes = changesOf("SET results:*", "OK", "redis");
   expect([hasEffect, hasEffectInDatabase].map((has) => has("POST /search", changes, []))).toEqual([
     true,

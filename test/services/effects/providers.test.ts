@@ -44,20 +44,20 @@ test.each<[string, Sent[], number]>([
   ["a PUT with two queries", ["a=1", "a=2"].map((query) => ({ method: "PUT", query })), 2],
   ["one id twice", [{ body: { eventId: 1 } }, { body: { eventId: 1 } }], 1],
   ["two ids", [{ body: { eventId: 1 } }, { body: { eventId: 2 } }], 2],
-])("the effects of %s", (_, requests, expected) => {
+])("a mock service counts the expected number of side effects for %s", (_, requests, expected) => {
   const { send, count } = standIn();
   for (const request of requests) send(request);
   expect(count()).toBe(expected);
 });
 
-test("with a state, a repeat counts if it changes that", () => {
+test("a stateful mock service counts a repeated request as an effect only if it changes the state", () => {
   const state = { n: 0 };
   const { send, count } = standIn(state);
   for (const handle of [() => state.n++, () => {}, () => state.n++]) send({ handle });
   expect(count()).toBe(2);
 });
 
-test("an undo goes back to before its first request, and leaves the parts of the state in place", () => {
+test("undo restores a mock service's earlier state, and keeps the identity of its collections", () => {
   const [charges, seen, list] = [new Map<number, { n: number }>(), new Set<number>(), [] as number[]];
   const state: Record<string, unknown> = { charges, seen, list };
   const { store, send } = standIn(state);
@@ -77,7 +77,7 @@ test("an undo goes back to before its first request, and leaves the parts of the
   expect([first, ...later].map((each) => defined(each).isUndone)).toEqual([false, true, true]);
 });
 
-test("an undo takes back the latest of equal mails", () => {
+test("undo removes the most recent of two identical mails", () => {
   const mail = (subject: string) => ({ subject, attachments: [] }) as unknown as Mail;
   const mails = [mail("a"), mail("b")];
   const store = openMails(mails);
@@ -87,14 +87,14 @@ test("an undo takes back the latest of equal mails", () => {
   expect(mails.map(({ subject }) => subject)).toEqual(["a", "b"]);
 });
 
-test("an undo tells equal requests to two routes apart", () => {
+test("undo marks both of two requests that differ only in their method as undone", () => {
   const { store, send } = standIn();
   const sent = [send(), send({ method: "PATCH" })];
   store.undo(store.take());
   expect(sent.map((each) => defined(each).isUndone)).toEqual([true, true]);
 });
 
-test.each(["unref", "addListener"])("an undo leaves a part of the state with %s alone", (method) => {
+test.each(["unref", "addListener"])("undo does not restore a state object that has a method %s", (method) => {
   const part = { [method]: () => {}, n: 0 };
   const { store, send } = standIn({ part });
   send({ handle: () => part.n++ });

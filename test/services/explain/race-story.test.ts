@@ -28,7 +28,7 @@ function chargeOf(operation: string, id: number): Call {
   } as unknown as Call;
 }
 
-test("the story of a race has the calls of its own trial, and of no other", () => {
+test("a race report includes only the calls of the racing operations", () => {
   const calls = ["A#1", "B#2", "A#3", "B#4", "A#5", "A#5"].map(chargeOf);
   const operations = ["A#3", "B#4"].map((id) => ({ id, callUs: 1500, returnUs: 3500 }) as Operation);
   const story = callStory(
@@ -61,7 +61,7 @@ function queryOf(id: number, parent: number | null, kind: string, answer: string
   };
 }
 
-test("two requests that one operation sends at once are a race in their SQL, and lack no idempotency key", () => {
+test("two concurrent requests of one operation are diagnosed as a SQL race, not as a retry", () => {
   const requests = [0, 1].map((id) => {
     const sent = chargeOf("c1#1", id);
     return { ...sent, from: "clients", to: "api", endedAt: { ...sent.sentAt, order: 9 } };
@@ -77,7 +77,7 @@ test("two requests that one operation sends at once are a race in their SQL, and
   expect(story.alternatives).toEqual([]);
 });
 
-test("polls that find nothing stay out of a story", () => {
+test("a failure report omits polls that returned nothing", () => {
   const polls = Array.from({ length: 6 }, (_, id) => ({
     ...queryOf(id, null, "EVALSHA jobs:*", "[0,0,0,0]"),
     operation: null,

@@ -26,7 +26,7 @@ test.each([
   ["@babel/register/index.js", "require", "--require @babel/register"],
   ["sucrase/register.js", "window", undefined],
   ["express/index.js", "__dirname", undefined],
-])("beside %s, a program that misses %s gets the options %s", (file, name, options) => {
+])('with %s installed, "%s is not defined" makes init set NODE_OPTIONS to %s', (file, name, options) => {
   const lastWords = `ReferenceError: ${name} is not defined`;
   expect(amended({ [`node_modules/${file}`]: "" }, { lastWords }).env["NODE_OPTIONS"]).toBe(options);
 });
@@ -34,7 +34,12 @@ test.each([
 test.each([
   [5433, { "localhost:5433": "db:5432" }],
   [9200, {}],
-])("a seed that is refused at port %i of localhost gets %o", (port, forward) => {
-  const files = { "compose.yaml": 'services: { db: { image: postgres, ports: ["5433:5432"] } }' };
-  expect(amended(files, { note: `Error: connect ECONNREFUSED 127.0.0.1:${port}` }).forward).toEqual(forward);
-});
+])(
+  "a seed script that gets ECONNREFUSED on localhost:%i makes init add the forwarding %o",
+  (port, forward) => {
+    const files = { "compose.yaml": 'services: { db: { image: postgres, ports: ["5433:5432"] } }' };
+    expect(amended(files, { note: `Error: connect ECONNREFUSED 127.0.0.1:${port}` }).forward).toEqual(
+      forward,
+    );
+  },
+);

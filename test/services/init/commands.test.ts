@@ -74,7 +74,7 @@ test.each([
   ["pnpm -r run start", SHOP, []],
   ["yarn workspace @x/shop start", SHOP, []],
   ["turbo run start --filter=./apps/*", SHOP, []],
-])("%s", (command, expected, leftOut) => {
+])("follow finds the programs that this command starts: %s", (command, expected, leftOut) => {
   const folder = projectOf(FILES);
   const found = follow(command, { folder });
   const texts = found.launches.map(({ env, program, args, cwd, envFiles, count = 1, isBackground }) =>

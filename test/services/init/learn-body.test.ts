@@ -48,7 +48,7 @@ test("a nested body is learned from Zod", async () => {
   });
 });
 
-test("the schema of a copy gives bounds, the choices in a list, and a field called body", async () => {
+test("a schema that validates a copy of the body yields bounds, enum arrays and a field named body", async () => {
   const schema = z.object({
     body: z.string(),
     cents: z.int().min(500),
@@ -66,7 +66,7 @@ test("the schema of a copy gives bounds, the choices in a list, and a field call
   });
 });
 
-test("optional fields are left out if the program names only its first complaint", async () => {
+test("optional fields are omitted if the service reports only its first validation error", async () => {
   const { shape } = await learn((body) => {
     const { expiry, target, domain } = body as Record<string, unknown>;
     if (target === undefined) return "Target is missing.";
@@ -76,7 +76,7 @@ test("optional fields are left out if the program names only its first complaint
   expect(shape).toEqual({ target: "url" });
 });
 
-test("a validator may check a copy of an envelope", async () => {
+test("a nested body is learned when the service validates a copy of the inner object", async () => {
   const { shape } = await learn((body) => {
     const { user } = body as { user?: object };
     return typeof user === "object" ? refuses(z.object({ nick: z.string() }), { ...user }) : "No data";
@@ -84,18 +84,18 @@ test("a validator may check a copy of an envelope", async () => {
   expect(shape).toEqual({ user: { nick: "string" } });
 });
 
-test("a wrapper is told by the value in it, whatever its fields are called", async () => {
+test("the body is found inside a validated wrapper by its value, not by its field name", async () => {
   const schema = z.object({ body: z.object({}), sent: z.object({ pages: z.int().max(9) }) });
   const { shape } = await learn((sent) => refuses(schema, { body: {}, sent }));
   expect(shape).toEqual({ pages: "integer(..9)" });
 });
 
-test("a schema for something else is not taken", async () => {
+test("a schema that validates something other than the request body is ignored", async () => {
   const { shape } = await learn(() => refuses(z.object({ port: z.int().optional() }), {}));
   expect(shape).toEqual({});
 });
 
-test("fields that the program adds to its copy are not sent", async () => {
+test("fields that the service adds to the body before validating it are not sent", async () => {
   const schema = z.object({ title: z.string(), owner: z.uuid() });
   const { shape } = await learn((body) =>
     refuses(schema, { ...(body as object), owner: crypto.randomUUID() }),
@@ -103,7 +103,7 @@ test("fields that the program adds to its copy are not sent", async () => {
   expect(shape).toEqual({ title: "string" });
 });
 
-test("a field is followed into a schema that has another name for it", async () => {
+test("a body field is learned even if the service renames it before validation", async () => {
   const schema = z.object({ state: z.enum(["new", "old"]) });
   const { shape } = await learn((body) =>
     refuses(schema, { state: (body as { age?: string; kind?: string }).kind }),
@@ -111,7 +111,7 @@ test("a field is followed into a schema that has another name for it", async () 
   expect(shape).toEqual({ kind: "new|old" });
 });
 
-test("an optional field stays only if it is accepted", async () => {
+test("an optional field is kept only if the service accepts its generated value", async () => {
   const schema = z.object({
     title: z.string(),
     coupon: z
@@ -124,24 +124,24 @@ test("an optional field stays only if it is accepted", async () => {
   expect(shape).toEqual({ title: "string", $optional: { stars: "integer(1..5)" } });
 });
 
-test("optional fields are required if the service wants one of them", async () => {
+test("optional fields become required if the service needs at least one of them", async () => {
   const schema = z.object({ done: z.boolean().optional() }).refine(({ done }) => done !== undefined);
   expect((await learn((body) => refuses(schema, body))).shape).toEqual({ done: "boolean" });
 });
 
-test("a schema may contain itself", async () => {
+test("a valid body is learned from a recursive schema", async () => {
   const schema: z.ZodType = z.object({ name: z.string(), children: z.array(z.lazy(() => schema)) });
   expect((await learn((body) => refuses(schema, body))).answer.status).toBe(201);
 });
 
-test("a wide schema that refers to itself stays short", () => {
+test("the shape learned from a recursive schema with 100 fields stays under 5000 characters", () => {
   const properties: Record<string, object> = {};
   for (let at = 0; at < 100; at++)
     properties[`field${at}`] = { anyOf: [{ properties }, { type: "integer" }] };
   expect(JSON.stringify(shapeOf({ properties })).length).toBeLessThan(5000);
 });
 
-test("choices that are words of shapes stand for themselves", async () => {
+test('enum values that look like shape syntax, such as "email", are kept as literals', async () => {
   const schema = z.object({ by: z.literal("email"), sign: z.enum(["a|b", "c"]), size: z.literal([1, 2]) });
   expect((await learn((body) => refuses(schema, body))).shape).toEqual({
     by: { $schema: { enum: ["email"] } },
@@ -150,25 +150,25 @@ test("choices that are words of shapes stand for themselves", async () => {
   });
 });
 
-test("a message for people may name a field", async () => {
+test('the field firstName is learned from the message "First name is required"', async () => {
   const { shape } = await learn((body) =>
     "firstName" in (body as object) ? null : ["First name is required"],
   );
   expect(shape).toEqual({ firstName: "string" });
 });
 
-test("a field that is read keeps its own name", async () => {
+test("a field is named as the service reads it, not as its error message spells it", async () => {
   const { shape } = await learn((body) =>
     (body as { title?: string }).title ? null : ["Title field is required"],
   );
   expect(shape).toEqual({ title: "string" });
 });
 
-test("a mistyped request of routes() is refused", () => {
+test("routes() rejects a malformed route key", () => {
   expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
 });
 
-test("fields and values that only resemble the special ones keep their meaning", () => {
+test("schemaOf treats fields and values that only resemble shape keywords as literals", () => {
   expect(schemaOf({ $schema: "v1", $optional: true, "done?": "string(x)" })).toEqual({
     type: "object",
     properties: { $schema: { enum: ["v1"] }, $optional: { const: true }, "done?": { enum: ["string(x)"] } },

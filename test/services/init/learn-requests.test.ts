@@ -89,7 +89,7 @@ const CREATIONS: Service = {
 };
 
 test.each([true, false])(
-  "an id comes from the table in which it is looked up (numbers: %s)",
+  "an id parameter is linked to the route that fills the table it is looked up in (numeric: %s)",
   async (isNumeric) => {
     const { ids } = await learned(
       {
@@ -115,7 +115,7 @@ test.each([true, false])(
   },
 );
 
-test("ids that only foreign keys check come from the tables that their errors name", async () => {
+test("ids checked only by foreign keys are linked to routes through the tables named in errors", async () => {
   const handle: Handler = ({ db, body }) =>
     db.references("katzen", body["y"], body) && db.references("hunde", body["x"], body) && db.insert("paare");
   const service: Service = {
@@ -127,7 +127,7 @@ test("ids that only foreign keys check come from the tables that their errors na
   });
 });
 
-test("a field gets the id of its source, also if that has a field of the same name", async () => {
+test("an id field is linked to the route that creates its row, even if that has a same-named field", async () => {
   const below = (parent: string, table: string): Service[string] => [
     { wo: "string" },
     ({ db, body }) => db.has(parent, body["wo"]) && db.insert(table),
@@ -140,7 +140,7 @@ test("a field gets the id of its source, also if that has a field of the same na
   expect(ids).toEqual({ "POST /c": { wo: "POST /b/neu" }, "POST /d": { wo: "POST /c" } });
 });
 
-test("an id that only has the right form, and changes nothing, gives no source", async () => {
+test("an id is not linked to a route if it is merely well-formed and changes no row", async () => {
   const handle: Handler = ({ db, id }) => (id.includes("_") ? { isFound: db.update("fische", id) } : 400);
   expect((await learned({ ...CREATIONS, "PUT /c/:id": [{}, handle] })).ids).toEqual({});
 });
@@ -148,7 +148,7 @@ test("an id that only has the right form, and changes nothing, gives no source",
 test.each([
   ["bob@example.com", { "PUT /c/:id": { id: "GET /alle" } }],
   ["ann@example.com", {}],
-])("a list with %s gives the clients of ann the sources %j", async (email, expected) => {
+])("for the user ann, a list that contains %s yields the id sources %j", async (email, expected) => {
   const { ids } = await learned({
     "GET /alle": [null, () => [{ id: "leute_0", email }]],
     "PUT /c/:id": [{}, ({ db, id }) => db.update("leute", id)],
@@ -156,14 +156,14 @@ test.each([
   expect(ids).toEqual(expected);
 });
 
-test("a source that the user has written stays", async () => {
+test("an id source configured by the user is not overwritten", async () => {
   const ids = { "PUT /c/:id": { id: "POST /a/neu" } };
   const service: Service = { ...CREATIONS, "PUT /c/:id": [{}, ({ db, id }) => db.update("katzen", id)] };
   expect((await learned(service, { ids })).ids).toEqual(ids);
 });
 
 test.each([400, 401])(
-  "a validator that answers %i replaces only the bodies that it refuses",
+  "a validator that responds %i causes only the rejected request bodies to be relearned",
   async (status) => {
     const validated =
       (minLength: number): Handler =>
@@ -184,19 +184,22 @@ const BASIC = `Basic ${btoa("ann:pw")}`;
 test.each([
   ["checks it", (header?: string) => (header === BASIC ? [] : 401), { authorization: BASIC }],
   ["only refuses it otherwise", (header?: string) => (header ? 403 : 401), undefined],
-])("Basic authentication, with a service that %s", async (_, answer, expected) => {
-  const routes = routesOfTable({ "GET /a": null }, "");
-  const leads = { accounts: [{ name: "ann", password: "pw" }], variables: {}, texts: [] };
-  const login = await withCaller(
-    { "GET /a": [null, ({ headers }) => answer(headers["authorization"])] },
-    false,
-    (caller) => findLogin(caller, routes, routes, leads as never),
-  );
-  expect({ ...login }.headers).toEqual(expected);
-});
+])(
+  "findLogin uses Basic authentication only if it succeeds: a service that %s",
+  async (_, answer, expected) => {
+    const routes = routesOfTable({ "GET /a": null }, "");
+    const leads = { accounts: [{ name: "ann", password: "pw" }], variables: {}, texts: [] };
+    const login = await withCaller(
+      { "GET /a": [null, ({ headers }) => answer(headers["authorization"])] },
+      false,
+      (caller) => findLogin(caller, routes, routes, leads as never),
+    );
+    expect({ ...login }.headers).toEqual(expected);
+  },
+);
 
 test.each(["rejects", "ignores"])(
-  "an optional list gets its source when the service %s unknown ids",
+  "an optional id array is linked to the route that creates the ids when the service %s unknown ids",
   async (reaction) => {
     const handle: Handler = ({ db, body }) => {
       const properties = {
@@ -217,7 +220,7 @@ test.each(["rejects", "ignores"])(
 );
 
 test.each(["nummer", "username"])(
-  "two users sign up and in with a field %s that has a pattern",
+  "two distinct users can sign up and sign in when the field %s must match a pattern",
   async (name) => {
     const pattern = /^K[1-4]{6}$/;
     const users = new Set<unknown>();

@@ -37,7 +37,7 @@ test.each([
     "typeorm migration:run -d src/main.ts",
     {},
   ],
-])("%s starts %s", (command, started, env) => {
+])("the command %s starts %s", (command, started, env) => {
   const folder = projectOf({
     ...APP,
     "run.sh": "#!/bin/sh\r\nset -e # it's strict\r\nexec pm2-runtime start build/worker.js\r\n",
@@ -50,13 +50,13 @@ test.each([
   ).toEqual([[started, env]]);
 });
 
-test("a script that calls itself leads to no service", () => {
+test("readProject finds no service if the start script only calls itself", () => {
   expect(() => readProject(projectOf({ "package.json": { scripts: { start: "npm start" } } }))).toThrow(
     "found no Node.js service",
   );
 });
 
-describe("Compose", () => {
+describe("init with a Compose file", () => {
   const COMPOSE = `
 x-app: &app { build: ., env_file: [{ path: missing.env, required: false }] }
 services:
@@ -81,7 +81,7 @@ services:
     Dockerfile: 'FROM node AS base\nENV TZ=UTC \\\n  PATH=/app/bin\nCMD ["npm", "start"]\nFROM base\n',
   };
 
-  test("gives programs, backends and stand-ins", () => {
+  test("derives programs, backends and stubs from the services", () => {
     const { apps, backends } = draftOf(FILES);
     expect(apps).toMatchObject([{ name: "web-api", healthPath: "/ready" }, { name: "jobs" }]);
     expect(apps[0].env).toEqual({
@@ -104,13 +104,15 @@ services:
     ]);
   });
 
-  test.each(["with", "without"])("an override that git ignores is not copied, %s a repository", (mode) => {
-    const folder = projectOf({
-      ...APP,
-      ".gitignore": "/dist\n*.override.y*ml\n",
-      "compose.yaml":
-        "services: { api: { build: ., environment: { SHARED_TOKEN: committed1 } }, kv: { image: redis } }",
-      "compose.override.yaml": `
+  test.each(["with", "without"])(
+    "does not copy secrets from a git-ignored override file, %s a repository",
+    (mode) => {
+      const folder = projectOf({
+        ...APP,
+        ".gitignore": "/dist\n*.override.y*ml\n",
+        "compose.yaml":
+          "services: { api: { build: ., environment: { SHARED_TOKEN: committed1 } }, kv: { image: redis } }",
+        "compose.override.yaml": `
 services:
   kv: { command: [redis-server, --requirepass, privateA] }
   api:
@@ -125,23 +127,24 @@ services:
       HOOK: https://private.test/in/private-d?token=private
       ACCOUNT: '{"user":"ann","secret":"private-e"}'
 `,
-    });
-    if (mode === "with") execFileSync("git", ["init", "--quiet"], { cwd: folder });
-    const { draft } = readProject(folder);
-    expect(textOf(draft)).not.toMatch(/private|0f1e/);
-    expect(draft.apps[0].launch.args).toEqual(["--api-key", expect.stringMatching(/^madeup/), "--fast"]);
-    expect(draft.apps[0].env).toMatchObject({
-      PORT: "4000",
-      SHARED_TOKEN: "committed1",
-      STRIPE_KEY: expect.stringMatching(/^sk_test_\w{9}$/),
-      CIPHER: expect.stringMatching(/^[\da-f]{16}$/),
-      REDIS_URL: `redis://:${draft.backends[0]?.settings.password}@kv:6379`,
-      ACCOUNT: expect.stringMatching(/^\{"user":"ann","secret":"madeup/),
-    });
-    expect([...draft.notes].join()).toContain("STRIPE_KEY, CIPHER, LICENCE");
-  });
+      });
+      if (mode === "with") execFileSync("git", ["init", "--quiet"], { cwd: folder });
+      const { draft } = readProject(folder);
+      expect(textOf(draft)).not.toMatch(/private|0f1e/);
+      expect(draft.apps[0].launch.args).toEqual(["--api-key", expect.stringMatching(/^madeup/), "--fast"]);
+      expect(draft.apps[0].env).toMatchObject({
+        PORT: "4000",
+        SHARED_TOKEN: "committed1",
+        STRIPE_KEY: expect.stringMatching(/^sk_test_\w{9}$/),
+        CIPHER: expect.stringMatching(/^[\da-f]{16}$/),
+        REDIS_URL: `redis://:${draft.backends[0]?.settings.password}@kv:6379`,
+        ACCOUNT: expect.stringMatching(/^\{"user":"ann","secret":"madeup/),
+      });
+      expect([...draft.notes].join()).toContain("STRIPE_KEY, CIPHER, LICENCE");
+    },
+  );
 
-  test("is read as Windows saves it", () => {
+  test("reads UTF-16 files with a BOM and CRLF line endings", () => {
     const saved = Object.entries(FILES).map(
       ([name, text]) => [name, Buffer.from(`\uFEFF${text.replaceAll("\n", "\r\n")}`, "utf16le")] as const,
     );
@@ -152,11 +155,11 @@ services:
     ["services:\n\tapi: {}", /^compose\.yaml: Tabs .* line 2/],
     ["services: { a: { extends: a } }", /extends itself/],
     ["include: [compose.yaml]", /includes or extends itself/],
-  ])("%j is refused with the cause", (text, cause) => {
+  ])("rejects %j with the cause", (text, cause) => {
     expect(() => draftOf({ "compose.yaml": text })).toThrow(cause);
   });
 
-  test("its texts do not become code", () => {
+  test("escapes names and values so that they cannot inject code into the generated file", () => {
     const odd = '"`*/\nthrow 1 2\u2028throw 3 4';
     const text = textOf(
       draftOf({
@@ -183,26 +186,29 @@ describe("env files", () => {
     expect(read(text)).toEqual({ PORT: "8080", SELF: "http://shop:8080/$1" });
   });
 
-  test("another encoding is refused", () => {
+  test("a Latin-1 file is rejected with the position of the invalid byte", () => {
     expect(() => read(Buffer.from(`# für uns\n${CLEAN}`, "latin1"))).toThrow(
       ".env:1:4: not UTF-8 text: save the file as UTF-8",
     );
   });
 
-  test.each([{}, { ".env.example": "KEY=\n" }])("no value of .env is written, beside %j", (others) => {
-    const draft = draftOf({
-      ...others,
-      ".env":
-        "KEY=private1\nDATABASE_URL=mysql://private:private@private.example/private?private\nREDIS_PASSWORD=private\nREDIS_URL=redis://private\nPAY_URL=https://private.test/private\nTENANT=private2\nBOT_TOKEN=private-token\nHOOK=/in/private-hook",
-      "compose.yaml":
-        'services: { api: { build: ., env_file: .env, environment: ["A=${KEY}", "B=x${TENANT}", KEY] } }',
-    });
-    for (const host of ["private.test", "private2.auth.example"])
-      connectTarget(draft, draft.apps[0], { host, port: 443, kind: "http" });
-    draft.backends.at(-1)?.routes.add("POST /botprivate-token/send").add("POST /in/private-hook");
-    expect(draft.backends.map(({ name }) => name)).toEqual(["mysql", "redis", "pay"]);
-    expect(textOf(draft)).not.toContain("private");
-  });
+  test.each([{}, { ".env.example": "KEY=\n" }])(
+    "no value from .env appears in the generated file, with the other files %j",
+    (others) => {
+      const draft = draftOf({
+        ...others,
+        ".env":
+          "KEY=private1\nDATABASE_URL=mysql://private:private@private.example/private?private\nREDIS_PASSWORD=private\nREDIS_URL=redis://private\nPAY_URL=https://private.test/private\nTENANT=private2\nBOT_TOKEN=private-token\nHOOK=/in/private-hook",
+        "compose.yaml":
+          'services: { api: { build: ., env_file: .env, environment: ["A=${KEY}", "B=x${TENANT}", KEY] } }',
+      });
+      for (const host of ["private.test", "private2.auth.example"])
+        connectTarget(draft, draft.apps[0], { host, port: 443, kind: "http" });
+      draft.backends.at(-1)?.routes.add("POST /botprivate-token/send").add("POST /in/private-hook");
+      expect(draft.backends.map(({ name }) => name)).toEqual(["mysql", "redis", "pay"]);
+      expect(textOf(draft)).not.toContain("private");
+    },
+  );
 });
 
 test.each([
@@ -212,7 +218,7 @@ test.each([
   ],
   [["migrations/1_a.js", "db/schema.sql"], ["db/schema.sql"]],
   [["migrations/1_a.js"], []],
-])("the SQL among %j is %j", (names, found) => {
+])("among the files %j, findMigrations selects %j", (names, found) => {
   const folder = projectOf(Object.fromEntries(names.map((name) => [name, ""])));
   expect(
     findMigrations(folder, "postgres").migrations.map((path) => relative(folder, path as string)),

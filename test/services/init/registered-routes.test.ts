@@ -17,7 +17,7 @@ const routesOf = (...lines: string[]): Registered[] =>
     .map((line) => line.split(" "))
     .map(([method = "", path = "", library]) => ({ method, path, library }));
 
-test("routes are a library's if it has registered them, and not if it only passes on the project's", async () => {
+test("a route is attributed to a library that defines it, but not to a wrapper that only forwards it", async () => {
   const folder = writeProject({
     "main.cjs": `const app = require("express")();
       app.post("/notes", () => {});
@@ -44,7 +44,7 @@ test("routes are a library's if it has registered them, and not if it only passe
   expect(writingRoutes(routes)).toEqual(["POST /notes", "POST /orders"]);
 });
 
-test("a library's routes are what there is to test if the project has no writing route", () => {
+test("a library's routes are tested if the project has no writing route of its own", () => {
   expect(withLibraries(routesOf("GET /health", "POST /items cms"), () => `post("/items")`)).toEqual(
     routesOf("GET /health", "POST /items"),
   );
@@ -97,10 +97,13 @@ test.each([
   ["PUT", "401", "401", false],
   ["POST", "200 writes", "200 writes", true],
   ["GET", "200 writes", "200 writes", false],
-])("%s with %s, where an unknown method gets %s, is served: %s", (method, own, control, expected) => {
-  const outcomeOf = (text: string) => ({
-    status: Number.parseInt(text),
-    hasChanged: text.endsWith("writes"),
-  });
-  expect(isServed(method, outcomeOf(own), outcomeOf(control))).toBe(expected);
-});
+])(
+  "isServed for %s with the response %s, where an unknown method gets %s, returns %s",
+  (method, own, control, expected) => {
+    const outcomeOf = (text: string) => ({
+      status: Number.parseInt(text),
+      hasChanged: text.endsWith("writes"),
+    });
+    expect(isServed(method, outcomeOf(own), outcomeOf(control))).toBe(expected);
+  },
+);

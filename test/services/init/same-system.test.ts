@@ -39,7 +39,7 @@ function questionOf(files: Files, answers: Answers = {}) {
   }
 }
 
-describe("the notes on fallbacks", () => {
+describe("init's warnings about fallback servers", () => {
   function notesWith(image: string, changes: Partial<Backend>): string {
     const compose = `services:\n  api: { build: ., depends_on: [db] }\n  db: { image: ${image} }`;
     const { draft } = readProject(projectOf({ ...APP, "compose.yaml": compose }), undefined, {});
@@ -47,14 +47,14 @@ describe("the notes on fallbacks", () => {
     return [...notesOn({ working: draft, logs: [], record: {}, seen: new Map() } as never)].join("\n");
   }
 
-  test("name a cache() that the machine file has already", () => {
+  test("suggest replacing an existing cache() machine with redis()", () => {
     expect(notesWith("redis", { isGiven: true, isCache: true })).toMatch(
       /db is cache\(\).*change it to redis\(\)/,
     );
     expect(notesWith("redis", { isGiven: true })).toBe("");
   });
 
-  test("lead to the container also while PGlite is missing", () => {
+  test("suggest --container even when PGlite is not installed", () => {
     vi.stubEnv("PATH", "");
     onTestFinished(() => void vi.unstubAllEnvs());
     const leftOut = "PGlite is not installed: npm install --save-dev @electric-sql/pglite";
@@ -62,8 +62,8 @@ describe("the notes on fallbacks", () => {
   });
 });
 
-describe("Compose", () => {
-  test("replicas, profiles, volumes and secrets", () => {
+describe("init with a Compose file", () => {
+  test("applies replicas, profiles, volumes and secrets, and lists what it omits", () => {
     const files = {
       ...APP,
       "key.txt": "",
@@ -113,7 +113,7 @@ secrets: { key: { file: ./key.txt } }
   });
 
   test.each(["node /app/api.js", "sh -c 'cd /app && node api.js'"])(
-    "the mount from which %s runs is not left out",
+    "does not report the mount that %s runs from as omitted",
     (command) => {
       const service = { image: "node:22", volumes: [".:/app", ".:/backup"], command };
       const compose = JSON.stringify({ services: { api: service } });
@@ -122,7 +122,7 @@ secrets: { key: { file: ./key.txt } }
     },
   );
 
-  test("an override resets and replaces", () => {
+  test("applies !reset and !override from the override file", () => {
     const { programs, backends } = read({
       ...APP,
       "compose.yaml":
@@ -136,7 +136,7 @@ secrets: { key: { file: ./key.txt } }
     ]);
   });
 
-  test("two services that are the same are replicas", () => {
+  test("treats two services that differ only in their ports as replicas", () => {
     const compose =
       "services: { api1: { build: ., ports: ['81:80'] }, api2: { build: ., ports: ['82:80'] } }";
     expect(read({ ...APP, "compose.yaml": compose }).programs).toEqual({
@@ -144,7 +144,7 @@ secrets: { key: { file: ./key.txt } }
     });
   });
 
-  test("the stages of a Dockerfile lead back to the sources", () => {
+  test("traces a multi-stage Dockerfile back to the source entry point", () => {
     const { programs } = read({
       "package.json": { workspaces: ["apps/*"] },
       "apps/api/package.json": {},
@@ -174,7 +174,7 @@ CMD node main.js`,
     });
   });
 
-  test("servers keep their settings", () => {
+  test("copies the settings of database servers, and lists unsupported ones", () => {
     const { backends, notes } = read({
       ...APP,
       "redis.conf": "# ours\nmaxmemory 10mb\nsave 60 1\nsave 10 100 \nbind 0.0.0.0\nloadmodule /a.so\n",
@@ -203,21 +203,21 @@ services:
   });
 });
 
-describe("a step before the start", () => {
+describe("a command that precedes the service's start", () => {
   const files = {
     ...APP,
     ".env.example": "MIGRATING=no",
     Dockerfile: "FROM node\nCMD MIGRATING=yes node migrate.js && node jobs.js && npm start",
   };
 
-  test("runs on the machine", () => {
+  test("becomes a before step of the service's machine", () => {
     expect(read(files).programs["api"]?.before).toEqual([
       { program: "./migrate.js", env: { MIGRATING: "yes" } },
       { program: "./jobs.js" },
     ]);
   });
 
-  test("is the setup of a database server, if it migrates", () => {
+  test("becomes the database server's setup if it is a migration", () => {
     const { programs, setupOf, notes } = read({
       ...files,
       "compose.yaml": "services: { api: { build: . }, db: { image: mysql } }",
@@ -230,7 +230,7 @@ describe("a step before the start", () => {
   });
 });
 
-test("of programs that start together, clients call the one that listens", () => {
+test("init lists the listening program first when a script starts several programs", () => {
   const { programs } = read({
     "package.json": { scripts: { start: "node a.js & node b.js" } },
     "a.js": "",
@@ -239,7 +239,7 @@ test("of programs that start together, clients call the one that listens", () =>
   expect(Object.keys(programs)).toEqual(["b", "a"]);
 });
 
-describe("a workspace", () => {
+describe("init in a monorepo", () => {
   const service = (name: string, dependencies = {}): Files => ({
     [`apps/${name}/package.json`]: { name: `@x/${name}`, scripts: { start: "node server.js" }, dependencies },
     [`apps/${name}/server.js`]: SERVER,
@@ -250,7 +250,7 @@ describe("a workspace", () => {
     ...service("web", { vue: "3" }),
   };
 
-  test("asks which of several services, and takes the answer", () => {
+  test("asks which of several services to use, and accepts a package name or path", () => {
     const files = { ...ROOT, ...service("admin"), ...service("api") };
     expect(questionOf(files)).toMatchObject({ ways: ["package"], choices: ["apps/admin", "apps/api"] });
     expect(questionOf(files, { package: "apo" })?.problem).toContain('"apo" is not');
@@ -300,11 +300,11 @@ test.each<[string, Files]>([
       "prisma/schema.prisma": 'generator client {\n provider = "prisma-client"\n output = "../generated"\n}',
     },
   ],
-])("asks for %s", (command, files) => {
+])("init asks the user to run the missing build step %s", (command, files) => {
   expect(questionOf(files)).toMatchObject({ ways: ["build"], choices: [command] });
 });
 
-test("sources that only their own compiler understands run from its build", () => {
+test("init runs the build output if the sources need the project's own compiler", () => {
   const files = {
     "package.json": { scripts: { start: "node dist/api.js", build: "tsc" } },
     "src/api.ts": "@sealed class A {}",
@@ -330,7 +330,7 @@ test.each([
   ],
   ["5.22.0", "mysql", "upgrade prisma and @prisma/client to 6.11.1", undefined],
   ["6.19.0", "mongodb", "no other engine for mongodb", undefined],
-])("Prisma %s with %s gets its step", (version, provider, problem, choices) => {
+])("init explains what Prisma %s with %s needs in order to run", (version, provider, problem, choices) => {
   const question = questionOf({
     ...APP,
     "package.json": { scripts: { start: "node api.js" }, dependencies: { "@prisma/client": "*" } },
@@ -340,7 +340,7 @@ test.each([
   expect([question?.problem, question?.choices]).toEqual([expect.stringContaining(problem), choices]);
 });
 
-test("settings that the image has under another name", () => {
+test("init asks the user to copy a settings file that the Dockerfile renames", () => {
   const files = {
     ...APP,
     Dockerfile:
@@ -351,7 +351,7 @@ test("settings that the image has under another name", () => {
   expect(questionOf({ ...files, "settings.json": "{}" })).toBeUndefined();
 });
 
-test("tables from the command of any package, or from a file of any name in the database's dialect", () => {
+test("init finds the schema in a package's install command, or in a SQL file of the right dialect", () => {
   const files = {
     ...APP,
     ".env.example": "DATABASE_URL=mysql://localhost/shop",

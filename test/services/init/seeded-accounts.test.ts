@@ -31,11 +31,11 @@ test.each<[string, () => Description["row"]]>([
   ["a salt that is given apart", () => ({ email, a: `${SALT}$${digest(SALT, "pw")}` })],
   ["a hash of a hash", () => ({ email, a: digest(digest("pw")) })],
   ["a checksum of the address beside it", () => ({ email, avatar: digest(email), a: digest("pw") })],
-])("the password is found with %s", async (_, row) => {
+])("a seeded account's password is found with %s", async (_, row) => {
   expect(await accountsOf(() => [row()])).toMatchObject([{ email, password: "pw", isPrivate: false }]);
 });
 
-test("a file may have several users, who may have only names", async () => {
+test("several seeded accounts are found in one file, even with usernames and no emails", async () => {
   const users = () => ["ann", "bob"].map((username) => ({ username, a: digest(username) }));
   expect(await accountsOf(() => [{ content: { users: users() } }])).toMatchObject([
     { name: "ann", password: "ann" },
@@ -43,7 +43,7 @@ test("a file may have several users, who may have only names", async () => {
   ]);
 });
 
-test("one account of each role comes first, the rarest before the others", async () => {
+test("seeded accounts are ordered with one of each role first, rarest role first", async () => {
   const roleAt = (at: number): string => (at === 150 ? "c" : at % 4 === 3 ? "b" : "a");
   const accounts = await accountsOf(() =>
     Array.from({ length: 200 }, (_, at) => ({
@@ -55,7 +55,7 @@ test("one account of each role comes first, the rarest before the others", async
   expect(accounts.slice(0, 3).map((each) => each.email?.split("@")[0])).toEqual(["u150", "u3", "u0"]);
 });
 
-test("a password that git lacks is private, and one that is drawn at the start is of no use", async () => {
+test("a seeded password that is not in git is marked private, and a random one is ignored", async () => {
   const rowOf = (password: string) => ({
     email,
     a: derive("scryptSync", password, SALT, 32).toString("hex"),

@@ -22,14 +22,7 @@ const WORDS = [
 ].flat();
 
 const CONDITIONS = [
-  [
-    "[ $A = one ]",
-    '[ $A = "o*" ]',
-    "[ $A != one ]",
-    "[ $N -gt 5 ]",
-    '[ ! -z "$A" ]',
-    '[ "$A" -a "$EMPTY" ]',
-  ],
+  ["[ $A = one ]", '[ $A = "o*" ]', "[ $A != one ]", "[ $N -gt 5 ]", '[ ! -z "$A" ]', '[ "$A" -a "$EMPTY" ]'],
   ["[ $A = one -a $N -lt 5 ]", "[[ $A == o* ]]", '[[ $A == "o*" ]]', "[[ $A != [a-n]* && -n $A ]]"],
 ].flat();
 
@@ -93,7 +86,7 @@ describe("values that the script does not determine", () => {
     expect(argumentsInInit('[[ "$(id -u)" != 0 ]] && curl other || curl root')).toEqual(["other"]);
   });
 
-  test("init passes on a secret whole, and leaves out a part of one", () => {
+  test("init passes a whole secret as an argument, but omits an argument with only part of a secret", () => {
     const secret = "correct horse";
     const place = { folder: projectOf({ "seed.js": "" }), variables: { SECRET: secret }, secrets: [secret] };
     const { launches, leftOut } = follow('node seed.js --password=$SECRET all "${SECRET% *}"', place);

@@ -90,36 +90,39 @@ test.each<[FaultEffect, string, string, number]>([
   ["pause", REQUEST, "c1@1 c2@4", 1.5],
   ["stall", REQUEST, "c1@1.5 c2@4", 1.5],
   ["isolate", REQUEST, "c1@1.5 c2@4", 1.5],
-])("%s when %s: charges %s, and answers after %d s", async (effect, target, charges, answered) => {
-  const { facts = [], history } = await runWith(aimed(effect, target));
-  expect(facts.map(({ value, atUs }) => `${String(value).slice(-2)}@${halfSeconds(atUs)}`).join(" ")).toBe(
-    charges,
-  );
-  expect(halfSeconds(history[0]?.returnUs ?? 0)).toBe(answered);
-});
+])(
+  'the fault "%s" at the step "%s" gives the charges %s (client@second) and a response at %d s',
+  async (effect, target, charges, answered) => {
+    const { facts = [], history } = await runWith(aimed(effect, target));
+    expect(facts.map(({ value, atUs }) => `${String(value).slice(-2)}@${halfSeconds(atUs)}`).join(" ")).toBe(
+      charges,
+    );
+    expect(halfSeconds(history[0]?.returnUs ?? 0)).toBe(answered);
+  },
+);
 
 test.each<[FaultEffect, string]>([
   ["crash", "log took cents"],
   ["crash", "fact charged"],
   ["power-cut", "file sync"],
-])("%s right after %s", async (effect, step) => {
+])('a targeted %s stops the machine right after the step "%s"', async (effect, step) => {
   const { facts = [], crashedAtUs } = await runWith(aimed(effect, `bank reaches ${step}`));
   expect([...crashedAtUs]).toEqual([["bank@1", facts[0]?.atUs]]);
   expect(facts.at(-1)?.incarnation).toBe(2);
 });
 
-test("a fault that persists hits each retry, until its end", async () => {
+test("a persistent fault hits each retry until the fault ends", async () => {
   const { facts = [] } = await runWith({ ...aimed("lose", ANSWER), persists: true }, 3);
   expect(facts.map(({ atUs }) => halfSeconds(atUs))).toEqual([1, 1, 1, 4]);
 });
 
-test("a crash that persists does not restart a program without end", () => {
+test("a persistent crash at startup fires at most four times", () => {
   const start: StepKind = { name: "start", timesUs: [], effects: ["crash"] };
   const sees = createTargetMatcher({ ...aimed("crash", "start"), persists: true }, new Map());
   expect(Array.from({ length: 50 }).filter(() => sees(start, 1e6))).toHaveLength(4);
 });
 
-test("`internal` spares the messages from and to clients", async () => {
+test('the fault target "internal" skips messages to and from clients', async () => {
   const targets = [];
   for (const pick of [0, 1, 2, 3]) {
     const { hits = [] } = await runWith({ ...aimed("delay", "internal"), endMs: 5000, pick });
@@ -128,7 +131,7 @@ test("`internal` spares the messages from and to clients", async () => {
   expect(targets).toEqual([REQUEST, ANSWER, REQUEST, ANSWER]);
 });
 
-test("the mildest choices leave programs their random ids", async () => {
+test('otherChoices: "mildest" does not change a program\'s random UUIDs', async () => {
   fileOf(
     "ids.mjs",
     `import { fact } from "cache-sim/assert";
@@ -152,7 +155,7 @@ test("the mildest choices leave programs their random ids", async () => {
   expect((await idsOf({ otherChoices: "mildest", rules: [] })).size).toBe(1);
 });
 
-test("a rare kind of step is chosen as often as a frequent one, and one that never returns is given up", () => {
+test("fault targeting weights rare and frequent steps equally, and abandons a step that never recurs", () => {
   const kindOf = (name: string, timesUs: number[]): StepKind => ({ name, timesUs, effects: ["crash"] });
   const [beat, vote] = [kindOf("beat", [1, 2, 3, 2e6]), kindOf("vote", [4, 1e6])];
   const kinds = new Map([beat, vote].map((kind) => [kind.name, kind]));
@@ -163,7 +166,7 @@ test("a rare kind of step is chosen as often as a frequent one, and one that nev
   expect([1e6, 2e6].map((nowUs) => waiting(beat, nowUs))).toEqual([false, true]);
 });
 
-test("`each` has tried every effect at every step after twice as many seeds as there are steps", async () => {
+test('the fault target "each" covers every effect at every step within two seeds per step', async () => {
   const registry = await load(policy);
   const kinds = new Map(
     "abcdefghijkl".split("").map((name) => [name, { name, timesUs: [1, 1e6], effects: EFFECTS }]),
@@ -180,30 +183,33 @@ test("`each` has tried every effect at every step after twice as many seeds as t
   expect(new Set(tried).size).toBe(8 * kinds.size);
 });
 
-test.runIf(isFull)("programs run the dense scenarios by default, and only the first one twice", async () => {
-  const cwd = emptyFolder();
-  await cli(
-    ["run", "--system", resolve(policy), "--seed", "1", "--workers", "1", "--output", "json=report.json"],
-    { cwd },
-  );
-  const { rows } = JSON.parse(readFileSync(join(cwd, "report.json"), "utf8")) as {
-    rows: { scenario: string; tally: { rerunCount: number } }[];
-  };
-  expect(rows.map(({ scenario }) => scenario)).toEqual([
-    "aimed-faults",
-    "dense-crashes",
-    "dense-partitions",
-    "dense-races",
-    "dense-retries",
-  ]);
-  expect(rows.map(({ tally }) => tally.rerunCount)).toEqual([1, 0, 0, 0, 0]);
-});
+test.runIf(isFull)(
+  "run uses five default scenarios for programs, and repeats only the first to check determinism",
+  async () => {
+    const cwd = emptyFolder();
+    await cli(
+      ["run", "--system", resolve(policy), "--seed", "1", "--workers", "1", "--output", "json=report.json"],
+      { cwd },
+    );
+    const { rows } = JSON.parse(readFileSync(join(cwd, "report.json"), "utf8")) as {
+      rows: { scenario: string; tally: { rerunCount: number } }[];
+    };
+    expect(rows.map(({ scenario }) => scenario)).toEqual([
+      "aimed-faults",
+      "dense-crashes",
+      "dense-partitions",
+      "dense-races",
+      "dense-retries",
+    ]);
+    expect(rows.map(({ tally }) => tally.rerunCount)).toEqual([1, 0, 0, 0, 0]);
+  },
+);
 
 test.each([
   ['{"from":"left","term":3,"type":"vote"}', "vote"],
   ['{"put":"apple","n":1}', "put n"],
   ["[2026-01-01T00:00:00Z] INFO order c1#7 placed today", "INFO order placed"],
-])("the gist of %s is %s", (text, gist) => expect(gistOf(text)).toBe(gist));
+])('gistOf summarizes the message %s as "%s"', (text, gist) => expect(gistOf(text)).toBe(gist));
 
 const scenarioWith = (name: string, ...faults: string[]): string =>
   fileOf(
@@ -218,28 +224,31 @@ const scenarioWith = (name: string, ...faults: string[]): string =>
     ].join("\n"),
   );
 
-test.runIf(isFull)("a campaign finds the step without being told, and the shrunk plan names it", async () => {
-  const folder = emptyFolder();
-  const words = [
-    scenarioWith("any", "{ kind: aimed, effect: lose, count: 8, lasts: 2s, between: 1s..3s }"),
-    "--system",
-    policy,
-    "--seed",
-    "1",
-  ];
-  const { stdout, stderr } = await cli(["run", ...words, "--workers", "1", "--full", "--reports", folder]);
-  expect(stdout, stderr).toContain(`  ${ANSWER}\n    lose 1\n`);
-  expect(stdout).toContain("  bank reaches file sync\n    never hit\n");
-  expect(stdout).toContain("charged twice");
-  const out = join(folder, "small.plan.json");
-  expect(await cli(["shrink", ...words, "--out", out])).toMatchObject({ code: 0 });
-  expect(JSON.parse(readFileSync(out, "utf8"))).toMatchObject({
-    operations: [{ f: "buy" }],
-    faults: [{ effect: "lose", target: ANSWER }],
-  });
-});
+test.runIf(isFull)(
+  "run finds the vulnerable step with no fault target given, and the shrunk plan names it",
+  async () => {
+    const folder = emptyFolder();
+    const words = [
+      scenarioWith("any", "{ kind: aimed, effect: lose, count: 8, lasts: 2s, between: 1s..3s }"),
+      "--system",
+      policy,
+      "--seed",
+      "1",
+    ];
+    const { stdout, stderr } = await cli(["run", ...words, "--workers", "1", "--full", "--reports", folder]);
+    expect(stdout, stderr).toContain(`  ${ANSWER}\n    lose 1\n`);
+    expect(stdout).toContain("  bank reaches file sync\n    never hit\n");
+    expect(stdout).toContain("charged twice");
+    const out = join(folder, "small.plan.json");
+    expect(await cli(["shrink", ...words, "--out", out])).toMatchObject({ code: 0 });
+    expect(JSON.parse(readFileSync(out, "utf8"))).toMatchObject({
+      operations: [{ f: "buy" }],
+      faults: [{ effect: "lose", target: ANSWER }],
+    });
+  },
+);
 
-test("other faults wait for steps, and a campaign warns of one that never comes", async () => {
+test("run and replay warn about a fault whose trigger step never occurs", async () => {
   const pause = (step: string): string =>
     `{ kind: pause, among: bank, count: 1, lasts: 100ms, when: { receives: ${step}, number: 1, within: 2s } }`;
   const words = [

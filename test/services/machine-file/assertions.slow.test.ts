@@ -62,11 +62,11 @@ test("a failed assertion is reported once, with its line and details, and the pr
   expect(statistics.operations.ok).toBe(4);
 });
 
-test("invariants read calls", async () => {
+test("an invariant can inspect recorded calls and report a violation", async () => {
   expect((await ask("heads", "rude")).violations).toMatchObject([{ summary: "c1#2 was rude" }]);
 });
 
-test("facts and logs outlive their process", async () => {
+test("recorded facts and logs are kept after their process exits", async () => {
   const { facts, logs } = (await ask("exit")).record;
   expect(facts).toMatchObject(
     [1, 2].map((incarnation) => ({ name: "started", machine: "app", incarnation })),
@@ -74,7 +74,7 @@ test("facts and logs outlive their process", async () => {
   expect(logs).toMatchObject(["one", "two"].map((text) => ({ text, stream: "stderr", incarnation: 1 })));
 });
 
-test.runIf(isFull)("a campaign lists what happened in none of its workers and shards", async () => {
+test.runIf(isFull)("run and merge list the assertions that no worker or shard reached", async () => {
   const folder = emptyFolder();
   const scenario = fileOf(
     "one.yaml",
@@ -95,7 +95,7 @@ test.runIf(isFull)("a campaign lists what happened in none of its workers and sh
   expect(await missed(...run, "--workers", "2")).toEqual(never);
 });
 
-test("outside of the simulator the entry imports nothing, and is silent except in Antithesis", async () => {
+test("outside the simulator, cache-sim/assert has no imports and writes output only under Antithesis", async () => {
   expect(readFileSync(join(root, "dist/bundle/assert.js"), "utf8")).not.toMatch(/\bimport\b/);
   const script = [
     "--input-type=module",

@@ -43,7 +43,7 @@ function countOf(names: readonly string[]) {
   };
 }
 
-test("a run that sends everything counts as init does, and names the others", () => {
+test("a run that sends every operation counts working writes as init does, and lists the rest", () => {
   expect(writesOf(outcomes)).toMatchObject({ count: 6, workedCount: 2 });
   expect(countOf([...labels.keys()])).toEqual({
     count: 6,
@@ -52,10 +52,10 @@ test("a run that sends everything counts as init does, and names the others", ()
   });
 });
 
-test("a short run has the same total, and claims only what it has sent", () => {
+test("a partial run has the same total of writes, but counts only those it sent as working", () => {
   expect(countOf(["notes-2"])).toMatchObject({ count: 6, workedCount: 1 });
 });
 
-test("an operation that is written by hand counts by its requests", () => {
+test("a hand-written operation is counted by the requests that it sends", () => {
   expect(countOf(["own"])).toMatchObject({ count: 7, workedCount: 1 });
 });

@@ -67,7 +67,7 @@ async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirst
   return { ...defined(catalogs.find(({ scenario }) => scenario === "races")), sentCount };
 }
 
-test("the first pairs need fewer requests, and have the same seeds as in the whole listing", async () => {
+test("onlyFirstPairs lists a prefix of the full list of request pairs, with under half the requests", async () => {
   const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
   expect(first.pairs.map(({ routes }) => routes)).toEqual(
     TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
@@ -77,7 +77,7 @@ test("the first pairs need fewer requests, and have the same seeds as in the who
   expect([first.isFirstStage, whole.isFirstStage]).toEqual([true, undefined]);
 });
 
-test("with a time budget, the first stage races the routes that a tenth of it has surveyed, and names the others", async () => {
+test("on a tight time budget, the first stage races only the surveyed routes and lists the others", async () => {
   const { sentCount, pairs } = await racesOf({ onlyFirstPairs: true });
   const ample = await racesOf({ onlyFirstPairs: true, writesMax: 20 * sentCount });
   expect([ample.isFirstStage, ample.isCut, ample.pairs]).toEqual([true, undefined, pairs]);
@@ -92,7 +92,7 @@ test("with a time budget, the first stage races the routes that a tenth of it ha
   );
 });
 
-test("the results of the first pairs count towards the obligations of the whole listing", async () => {
+test("results from the first request pairs count towards each route's coverage in the full listing", async () => {
   const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
   const tally = { ...emptyTally, seedCount: 2, ...pairCounts(first, 1, { pairs: 1, orders: 4 }) };
   const verdicts = new Map([
@@ -110,7 +110,7 @@ test("the results of the first pairs count towards the obligations of the whole 
   ]);
 });
 
-test("a budget of 12 seconds ends the listing early, to leave the search 10 of them", async () => {
+test("a 12-second budget cuts the listing of request pairs short to leave time for the search", async () => {
   const writesMax = 2 * (await racesOf({})).sentCount;
   const [short, long] = [
     await racesOf({ writesMax, writeMs: 12_000 / writesMax }),
@@ -160,7 +160,7 @@ test("a budget that ends while faults are listed keeps a pair for each route, an
   );
 });
 
-test("commands with the same budget take turns over the writes, and a larger one takes all", async () => {
+test("repeated runs on a small budget rotate through the writing routes, and a larger one covers all", async () => {
   const key = randomUUID();
   expect(await survey(key, 500)).toEqual({ sent: ["a", "b"], isCut: true, leftOut: ["POST /c"] });
   expect(await survey(key, 500)).toEqual({ sent: ["c"], isCut: true, leftOut: ["POST /a", "POST /b"] });

@@ -13,7 +13,7 @@ import { createServiceFiles } from "../../support/service-files.ts";
 
 const files = createServiceFiles();
 
-test("an error while the first start is measured is named, and what follows from it is not kept", async () => {
+test("an error while recording the first start is printed, and the result is not cached", async () => {
   files.fileOf("idle.mjs", "setInterval(() => {}, 60_000);");
   const file = files.fileOf(
     "idle.sim.mjs",

@@ -38,7 +38,7 @@ async function systemOf(name: string, settings: string) {
   };
 }
 
-test("runs begin from the database and the disk of a long first start, unless their plan is to test it", async () => {
+test("runs start from a snapshot of a slow first start, unless the plan tests startup", async () => {
   const { draw, runPlan } = await systemOf("long", "env: { STEPS: 150 }");
   const plan = draw(1);
   const first = await runPlan(plan);
@@ -52,13 +52,13 @@ test("runs begin from the database and the disk of a long first start, unless th
 test.runIf(isFull).each([
   ["is short", "env: { STEPS: 50 }"],
   ["cannot be followed by another", "env: { STEPS: 150, ONLY_ONCE: 1 }"],
-])("a first start that %s is part of every run", async (_, settings) => {
+])("a first start that %s is not replaced by a snapshot", async (_, settings) => {
   const { draw, runPlan } = await systemOf(`other-${settings.length}`, settings);
   expect(await runPlan({ ...draw(1), faults: [] })).toMatchObject({ skips: false, firstLine: "migrating" });
 });
 
 test.runIf(isFull)(
-  "the trial of replicas that start together begins with an empty database, and no other",
+  "only the case in which replicas start together begins with an empty database",
   async () => {
     files.fileOf("idle.mjs", "setInterval(() => {}, 60_000);");
     const { system, policy } = await systemOf(
@@ -73,7 +73,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a survey that the time budget has cut short is not kept", async () => {
+test("a route survey cut short by the time budget is not cached", async () => {
   const subject = migratingService(files, "long", "env: { STEPS: 150 }");
   const registry = await files.load(subject);
   const task = { kind: "prepare", step: "survey", subject, scenarios: ["partial-failures"] } as const;

@@ -41,6 +41,6 @@ test.each([
     [out('{"level":"error","message":"no key"}'), out('{"level":"info","message":"bye"}')],
     "no key",
   ],
-])("the reason for an end is found in %s", (_, writes, expected) => {
+])("lastWordsOf extracts the exit reason from output that contains %s", (_, writes, expected) => {
   expect(lastWordsOf(writes)).toBe(expected);
 });

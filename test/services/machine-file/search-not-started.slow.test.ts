@@ -26,7 +26,7 @@ async function serviceOf(name: string, program: string) {
   return { file, registry: await files.load(file) };
 }
 
-test("a crash loop is named early, is not kept on disk, and fails only the check that is set to fail", async () => {
+test('a crash loop is reported early, is not cached, and fails only a check that is set to "fail"', async () => {
   const { file, registry } = await serviceOf("crashing", 'throw new Error("no DATABASE_URL");');
   const [named, inputs] = await withOwnInputs(() => trialJobOf(registry, file, "races"));
   // In the five minutes that a start may take, it would end 190 times.
@@ -49,7 +49,7 @@ test("a crash loop is named early, is not kept on disk, and fails only the check
   });
 });
 
-test("a service that refuses all requests has not been searched, nor has one whose survey had no time", async () => {
+test("a search is reported as not started if all requests are rejected or its survey ran out of time", async () => {
   const { file, registry } = await serviceOf(
     "refusing",
     'import http from "node:http"; http.createServer((_, reply) => reply.writeHead(401).end()).listen(80);',

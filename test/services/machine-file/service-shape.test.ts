@@ -10,7 +10,7 @@ const withVariable = (value: unknown) => (): unknown =>
     },
   });
 
-test("says what is wrong with a variable of a program", () => {
+test("an undefined or object-valued environment variable is rejected with an explanation", () => {
   expect(withVariable(undefined)).toThrow(/env\.API_KEY: it is undefined: .*parseEnvFile/);
   expect(withVariable({})).toThrow(/env\.API_KEY: expected a string, a number or a boolean/);
 });

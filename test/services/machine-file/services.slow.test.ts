@@ -38,7 +38,7 @@ export const system = defineSystem({
 const COUNT = "count: { run: ({ machine }) => fetch(`http://${machine}/`) }";
 const sound = fileOf("sound.sim.ts", systemWith(`operations: { ${COUNT} }, audit: "count",`));
 
-test("services answer their clients, and each machine has a count of its own", async () => {
+test("replicas of a service respond to clients, each with its own in-memory counter", async () => {
   const extended = await load(sound);
   const plan = planOf(extended, { scenario: calm, policy: sound }, 1);
   expect(plan.cluster.machines).toEqual(["counter-1", "counter-2", "clients"]);
@@ -56,7 +56,7 @@ test("services answer their clients, and each machine has a count of its own", a
   expect((await run(plan, optionsFor(extended, plan))).digest).toBe(digest);
 });
 
-test("a program is started in the folder that is named, and finds its files there", async () => {
+test("a program starts in its configured cwd, and a missing cwd is rejected", async () => {
   fileOf(
     "reader.mjs",
     `import { readFileSync } from "node:fs"; import http from "node:http";
@@ -81,7 +81,7 @@ export const system = defineSystem({
   );
 });
 
-test("a system may be made by a function of a file beside it", async () => {
+test("a system definition can be built by a function imported from another file", async () => {
   fileOf(
     "counters.ts",
     `import { defineSystem, program } from "cache-sim/node";
@@ -99,7 +99,7 @@ export const counters = (count: number) => defineSystem({
   expect(cluster.machines).toEqual(["counter-1", "counter-2", "counter-3", "clients"]);
 });
 
-test("who cannot serve since a program does not start is told what the program said", async () => {
+test("the violation for a program that fails to start quotes its last error message", async () => {
   fileOf("unready.mjs", 'console.error("DATABASE_URL is not set\\n"); process.exit(1);\n');
   const file = fileOf(
     "unready.sim.ts",
@@ -147,7 +147,7 @@ async function runRequests(paths: readonly string[]) {
   );
 }
 
-test("an error that nobody caught ends a life, is shown with its place, and the next life begins", async () => {
+test("an uncaught error ends the process, is reported with its location, and the program restarts", async () => {
   const { outcome, events } = await runRequests(["/", "/fail", "/", "/"]);
   const { record, violations } = outcome;
   expect(record.history.map(({ output }) => (output as { count?: number } | null)?.count)).toEqual([
@@ -175,33 +175,36 @@ test.each([
     /: UnsimulatedError: reports\/\S+\/counter\.mjs:6:\d+: child_process\.spawn cannot be .+ in this one$/,
   ],
   ["/lost", /: TypeError: fetch failed: getaddrinfo ENOTFOUND nowhere at reports\/\S+\/counter\.mjs:7:\d+$/],
-])("an error says what is wrong, and where, once: %s", async (path, summary) => {
+])("an uncaught error gives one violation with its cause and location: %s", async (path, summary) => {
   const { outcome } = await runRequests([path]);
   expect(outcome.violations.map((violation) => violation.summary)).toEqual([
     expect.stringMatching(summary) as string,
   ]);
 });
 
-test.runIf(isFull)("an audit that nobody answers says what its last error was", async () => {
-  const file = fileOf(
-    "deaf.sim.ts",
-    systemWith(
-      "operations: { count: { run: ({ machine }) => fetch(`http://${machine}:81/`) } }, audit: 'count',",
-    ),
-  );
-  const extended = await load(file);
-  const plan = planOf(extended, { scenario: calm, policy: file }, 1);
-  const { violations } = await run(plan, optionsFor(extended, plan));
-  expect(violations[0]?.summary).toContain(
-    "(no answer within 1000 ms; last error: fetch failed: ECONNREFUSED)",
-  );
-  // They have no keys that they could name.
-  expect(violations[0]?.summary).toMatch(
-    / ms\), due by [\d.]+ ms; clients tried to reach counter:81, but counter listens on port 80$/,
-  );
-});
+test.runIf(isFull)(
+  "a final check that gets no response reports its last error and the wrong port",
+  async () => {
+    const file = fileOf(
+      "deaf.sim.ts",
+      systemWith(
+        "operations: { count: { run: ({ machine }) => fetch(`http://${machine}:81/`) } }, audit: 'count',",
+      ),
+    );
+    const extended = await load(file);
+    const plan = planOf(extended, { scenario: calm, policy: file }, 1);
+    const { violations } = await run(plan, optionsFor(extended, plan));
+    expect(violations[0]?.summary).toContain(
+      "(no answer within 1000 ms; last error: fetch failed: ECONNREFUSED)",
+    );
+    // They have no keys that they could name.
+    expect(violations[0]?.summary).toMatch(
+      / ms\), due by [\d.]+ ms; clients tried to reach counter:81, but counter listens on port 80$/,
+    );
+  },
+);
 
-test("a program that exits is started again, and no error is blamed on it", async () => {
+test("a program that exits is restarted without a violation", async () => {
   const { outcome } = await runRequests(["/exit", "/", "/broken"]);
   const { history } = outcome.record;
   expect(history.map(({ result, error }) => [result, error])).toEqual([
@@ -212,7 +215,7 @@ test("a program that exits is started again, and no error is blamed on it", asyn
   expect(outcome.violations).toEqual([]);
 });
 
-test("a deployment tells programs to end, and stops those that do not", async () => {
+test("a deployment sends SIGTERM, and kills a program that is still running after 2 s", async () => {
   fileOf(
     "patient.mjs",
     `import http from "node:http";
@@ -260,7 +263,7 @@ export const system = defineSystem({
   expect((deaf[2]?.timeUs ?? 0) - (deaf[1]?.timeUs ?? 0)).toBe(2_000_000);
 });
 
-test("a command from npm runs beside them: ioredis talks to the cache's own server", async () => {
+test("a program using ioredis can talk to the bundled cache server run as an npm command", async () => {
   fileOf(
     "hits.mjs",
     `import http from "node:http";
@@ -291,7 +294,7 @@ export const system = defineSystem({
   expect(hits.length).toBeGreaterThan(50);
 });
 
-test("variants have settings of their own", async () => {
+test("each variant of a system gets its own environment variables", async () => {
   const file = fileOf(
     "variants.sim.ts",
     systemWith(`operations: { ${COUNT} },
@@ -337,7 +340,7 @@ test.each([
     "summary: nobody.knows",
     /throws\.sim\.ts: it threw ReferenceError at \S+throws\.sim\.ts:4:\d+ while it was loaded/,
   ],
-])("a file with a mistake is named with the place: %s", async (name, parts, problem) => {
+])("an invalid system file is rejected with the location of the error: %s", async (name, parts, problem) => {
   const file = fileOf(`${name}.sim.ts`, systemWith(`operations: { ${COUNT} }, ${parts},`));
   await expect(load(file)).rejects.toThrow(problem);
 });

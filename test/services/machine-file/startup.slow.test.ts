@@ -69,7 +69,7 @@ test.each([
   ["unavailable", GENERATED],
   ["failing", 'routes({ "POST /notes": { text: "string" } })'],
   ["always", BY_HAND],
-])("clients and faults wait for a service that is %s (%#)", async (mode, operations) => {
+])("clients and faults wait until the service is ready: startup mode %s (%#)", async (mode, operations) => {
   const system = await systemOf(mode, operations);
   const { violations, record, plan } = await system.run(system.draw(1));
   expect(violations).toEqual([]);
@@ -78,7 +78,7 @@ test.each([
   expect(plan.faults.map(({ startMs }) => startMs > 45_000)).toEqual([true]);
 });
 
-test("some seeds also have faults during the start, and the plan of an outcome replays as it is", async () => {
+test("some seeds inject faults during startup, and the resulting plan replays identically", async () => {
   const system = await systemOf("late", BY_HAND);
   const { plan, violations, digest, record } = await system.run(system.draw(4));
   expect(violations).toEqual([]);
@@ -88,7 +88,7 @@ test("some seeds also have faults during the start, and the plan of an outcome r
 });
 
 test.runIf(isFull)(
-  "a quick start, an earlier plan and a scenario that begins at boot keep their times",
+  "a plan is not delayed for a fast-starting service or a scenario that begins at boot",
   async () => {
     const quick = await systemOf("quick", BY_HAND);
     expect((await quick.run(quick.draw(4))).plan).toEqual(quick.draw(4));
@@ -109,7 +109,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a service that never becomes ready fails, and is named", async () => {
+test("a service that never listens fails the run with its name and port", async () => {
   const system = await systemOf("never", BY_HAND);
   const { record } = await system.run(system.draw(1));
   expect(untestedIn(record)).toMatchObject({

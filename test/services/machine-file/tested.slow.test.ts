@@ -76,7 +76,7 @@ function project(files: Record<string, string>): string {
 
 const RUN = ["run", "brief.yaml", "--system", "./api.sim.ts", "--workers", "1"];
 
-test("a service of which no write succeeds is untested, and every format says what was tested", async () => {
+test("a service with no successful write fails as untested, and each report format says what was tested", async () => {
   const cwd = project({ "api.sim.ts": BY_HAND });
   const ran = await cli([...RUN, "--seed", "1", "--shard", "1/1", "--output", "json=part.json"], { cwd });
   expect(ran.code, ran.stderr).toBe(1);
@@ -133,7 +133,7 @@ test("a service of which no write succeeds is untested, and every format says wh
   expect(linesOf(ran.stdout).at(-1)).toMatch(/^FAILED: 5 unexpected problems;/);
 });
 
-test.runIf(isFull)("a sign-up that is the only write has to succeed", async () => {
+test.runIf(isFull)("a failing sign-up is reported if it is the service's only write", async () => {
   const cwd = project({
     "server.mjs": SERVER.replace('!== "/notes"', '!== "/users"'),
     "api.sim.ts": BY_HAND.replace('post("/notes", {})', 'post("/users", { password: "x" })').replace(
@@ -148,7 +148,7 @@ test.runIf(isFull)("a sign-up that is the only write has to succeed", async () =
   ]);
 });
 
-test("init fails on a GraphQL API that it cannot call, and so does a run of its file", async () => {
+test("init and run both fail if GraphQL introspection is denied", async () => {
   const cwd = project({ "package.json": '{ "name": "api", "scripts": { "start": "node server.mjs" } }' });
   writeFileSync(
     join(cwd, "server.mjs"),
@@ -164,7 +164,7 @@ test("init fails on a GraphQL API that it cannot call, and so does a run of its 
   expect(ran.code).toBe(2);
 });
 
-test("a test of the user's fails too, unless the service is meant to refuse writes", async () => {
+test("checkScenario fails if no write succeeds, unless the service is declared read-only", async () => {
   const fileOf = (more: string): string => `import { defineSystem, program, routes } from "cache-sim/node";
 export const system = defineSystem({
   machines: { api: program("./server.mjs", { env: { MODE: "forbidden" } }) },
@@ -200,7 +200,7 @@ test.each([
   [{ errors: [] }, false],
   [{ error: null }, false],
   [[], false],
-])("%j with status 200 is an error: %s", (body, isError) => {
+])("isErrorBody for the HTTP 200 body %j returns %s", (body, isError) => {
   expect(isErrorBody(body)).toBe(isError);
 });
 
@@ -218,7 +218,7 @@ test.each([
   ['history.filter((op) => op.f.endsWith("redeem"))', false],
   ['history.filter((op) => op.f === "get-coupons")', false],
   ['files.filter((f) => f === "redeem")', false],
-])("%s names an operation that does not exist: %s", (code, isUnknown) => {
+])("the invariant code %s is flagged for naming an unknown operation: %s", (code, isUnknown) => {
   const file = join(project({ "invariant.ts": code }), "invariant.ts");
   const found = unknownOperations(file, ["get-coupons", "post-coupons", "post-coupons-id-redeem"]);
   const warning =

@@ -77,7 +77,7 @@ async function runWith(fault: Partial<AimedFault>, changes: Partial<Plan> = {}) 
   return (await run(plan, optionsFor(registry, plan))).record;
 }
 
-test("heartbeats and polling are routine, and a step after a silence is not", () => {
+test("a step counts as unusual after a silence, but not when it recurs regularly", () => {
   const unusualAt = (...timesMs: number[]): number[] => {
     const isUnusual = createRoutine();
     return timesMs.filter((ms) => isUnusual("step", ms * 1000));
@@ -89,7 +89,7 @@ test("heartbeats and polling are routine, and a step after a silence is not", ()
 test.each([
   ["unusual", [ASK, "node sends yes"]],
   ["request", [ASK]],
-])("the target %s passes over heartbeats", async (target, steps) => {
+])('the fault target "%s" skips heartbeats', async (target, steps) => {
   const { hits = [] } = await runWith({ target, lastsMs: 100 });
   expect(hits.map((hit) => hit.target)).toEqual(steps);
 });
@@ -100,7 +100,7 @@ test.each<[AimedFault["effect"], AimedFault["on"], number[]]>([
   ["clog-in", "self", [1, 1.5]],
   ["clog-out", "receiver", [1, 1.5]],
   ["cut", "self", [1.5, 1.5]],
-])("%s on %s: the question and its answer arrive after %j s", async (effect, on, seconds) => {
+])("with the fault %s on %s, the request and its response arrive after %j s", async (effect, on, seconds) => {
   const { facts = [] } = await runWith({ effect, on });
   expect(facts.map(({ atUs }) => Math.floor(atUs / 500_000) / 2)).toEqual(seconds);
 });
@@ -109,12 +109,12 @@ test.each<[AimedFault["on"], string, string[]]>([
   ["self", "node reaches rename", ["node-1@1"]],
   ["receiver", ASK, ["node-2@1"]],
   ["replicas", "node reaches file write", ["node-1@1", "node-2@1"]],
-])("a power cut on %s when %s", async (on, target, stopped) => {
+])('a power cut aimed at "%s" at the step "%s" stops the expected machines', async (on, target, stopped) => {
   const { crashedAtUs } = await runWith({ effect: "power-cut", on, target });
   expect([...crashedAtUs.keys()]).toEqual(stopped);
 });
 
-test("the target busiest is the machine that sends the most", () => {
+test('the fault target "busiest" is the machine that sends the most messages', () => {
   const beat = { name: "node sends beat", timesUs: [], effects: EFFECTS };
   const fault = { kind: "aimed", startMs: 0, endMs: 900, effect: "isolate", number: 1, lastsMs: 1 } as const;
   const sees = createTargetMatcher({ ...fault, target: "busiest" }, new Map());
@@ -122,14 +122,14 @@ test("the target busiest is the machine that sends the most", () => {
   expect(senders.flatMap((machine, at) => (sees(beat, at * 100_000, false, machine) ? at : []))).toEqual([5]);
 });
 
-test("saved plans have no steps for writes and renames", async () => {
+test("a plan without the file-steps rule records no steps for file writes and renames", async () => {
   const { steps = [] } = await runWith({}, { rules: ["strict-syncs"] });
   expect(steps.map(({ name }) => name).join()).toBe(
     "node sends beat,node sends ask,node reaches fact asked,node sends yes,node reaches fact answered",
   );
 });
 
-test("only a program on several machines gets the set `replicas`", async () => {
+test('the scenario set "replicas" is a default only for a program on several machines', async () => {
   expect(await usualSets([policy])).toEqual(["dense", "replicas"]);
   expect(await usualSets([systemWith("single", "", 1)])).toEqual(["dense"]);
 });
@@ -154,7 +154,7 @@ test.each([
   }
 });
 
-test("a run ends when its early audit has succeeded", async () => {
+test("a run ends as soon as its early final check succeeds", async () => {
   const registry = await load(policy);
   const whole = {
     ...planOf(registry, { scenario: loadedScenario("replicas-bursts"), policy }, 1),
@@ -168,7 +168,7 @@ test("a run ends when its early audit has succeeded", async () => {
   expect(Math.floor(record.endUs / 1e6)).toBe(9);
 });
 
-test("until its audit, a run that ends early is the same as the whole one", async () => {
+test("a run that ends early has the same history as the full run, up to its final check", async () => {
   const raft = "./test/bench/programs/raft.sim.mjs#correct";
   const { plan, options } = await drawn(raft, "replicas-bursts");
   const early = withEarlyAudit(plan, 1000, options.system) as Plan;
@@ -180,7 +180,7 @@ test("until its audit, a run that ends early is the same as the whole one", asyn
 });
 
 test.runIf(isFull)(
-  "a campaign judges with the whole settle phase what fails after an early audit, and has full runs besides",
+  "run rechecks early-ended failures at full length, and runs some seeds at full length anyway",
   async () => {
     const scenario = fileOf(
       "early.yaml",

@@ -52,7 +52,7 @@ async function runWith(changes: Partial<Plan>) {
 
 const early = { machine: "log-1", startMs: 500, endMs: 1500 };
 
-test("a blocking sync delays the program and its answer, but not beyond the end of a slow disk", async () => {
+test("a blocking fsync delays the program and its response, but only until the slow-disk fault ends", async () => {
   const { history } = await runWith({ faults: [{ kind: "slow-disk", factor: 1000, ...early }] });
   expect(history.map(({ output }) => Math.round(Number(output) / 100))).toEqual([6, 1]);
   for (const { callUs, returnUs, output } of history)
@@ -60,7 +60,7 @@ test("a blocking sync delays the program and its answer, but not beyond the end 
   expect((await runWith({ rules: [] })).history[0]?.output).toBe(0);
 });
 
-test("a program may die of a failed sync", async () => {
+test("a failed fsync crashes the program with EIO, and the program restarts", async () => {
   const { endings, logs } = await runWith({ faults: [{ kind: "sync-failure", share: 1, ...early }] });
   expect(endings?.[0]?.lastWords).toContain("EIO");
   expect(logs?.at(-1)).toMatchObject({ incarnation: 2, text: "cleaned" });
@@ -72,7 +72,7 @@ test("after a power cut in a blocking sync, the program cannot clean up", async 
   expect(logs?.at(-1)).toMatchObject({ incarnation: 2, text: "untouched" });
 });
 
-test("clients keep their operations while all machines are down", async () => {
+test("clients postpone their operations while all machines are down", async () => {
   const faults = ["log-1", "log-2", "log-3"].map((machine) => ({
     kind: "crash" as const,
     machine,

@@ -18,13 +18,13 @@ const requests = withInventory(
   inventoryOf([...labels.values()].map((label) => ({ label }))),
 );
 
-test("a write that the survey dropped stays in the total, and a read that no trial needs has worked", () => {
+test("a write dropped by the route survey still counts in the total, and an unused read as working", () => {
   expect(requests).toMatchObject({ writes: ["POST /pay", "POST /refund"], searchable: ["POST /pay"] });
   expect(requests.worked).toContain("GET /balance");
 });
 
 test.each([[[]], [["POST /pay"]]])(
-  "a write without an effect in the replay has worked and is searched only if the survey saw one: %j",
+  "a write with no effect on replay counts as working only if the route survey saw an effect: %j",
   (effective: string[]) => {
     const surveyed = { worked: ["pay"], writes: ["POST /pay"], searchable: ["POST /pay"], effective };
     const own = withInventory(surveyed, labels, inventoryOf([{ label: "POST /pay", isWithoutEffect: true }]));
@@ -34,14 +34,14 @@ test.each([[[]], [["POST /pay"]]])(
   },
 );
 
-test("searchedWrites names a write that works but cannot be searched", () => {
+test("an unmet searchedWrites minimum is reported with the write that cannot be searched", () => {
   const catalog = { requests, skipped: [{ request: "POST /refund", why: "never accepted (HTTP 409)" }] };
   expect(searchShortfallOf(catalog, 2)).toContain("but 1 can be. POST /refund: never accepted (HTTP 409).");
   expect(searchShortfallOf(catalog, 1)).toBeUndefined();
   expect(searchShortfallOf({ ...catalog, isCut: true }, 2)).toBeUndefined();
 });
 
-test("a rejected body gets the service's error and the request to edit, and no advice to lower the guard", () => {
+test("an unmet workingWrites minimum shows the service's errors and the request to edit", () => {
   const writes = writesOf([
     { label: "POST /pay", refusal: { status: 400, text: "currency is required" } },
     { label: "POST /refund", refusal: { status: 422, text: "reason is required" } },

@@ -22,7 +22,7 @@ test.each([
   expect(findDeclarations(source)).toEqual([["reachable", "x"]]);
 });
 
-test("a call that could never fail is a failure", () => {
+test("an assertion with swapped arguments, a function or a promise fails, as does a circular fact", () => {
   const { notes, reporter } = listening();
   reporter.assert("always", "swapped", false, undefined, listening);
   reporter.assert("always", () => false, "lazy", undefined, listening);
@@ -33,7 +33,7 @@ test("a call that could never fail is a failure", () => {
   expect(notes).toMatchObject(Array.from({ length: 4 }, () => ({ status: "failed" })));
 });
 
-test("a fact is a copy that keeps the content of maps and sets", () => {
+test("fact() copies its value, including the contents of maps and sets", () => {
   const { notes, reporter } = listening();
   const votes = new Map([["a", new Set([1n])]]);
   reporter.fact("votes", votes, listening);
@@ -41,7 +41,7 @@ test("a fact is a copy that keeps the content of maps and sets", () => {
   expect(notes).toEqual([{ name: "votes", value: [["a", ["1"]]] }]);
 });
 
-test("logs past the limit cannot be read", () => {
+test("reading the logs throws once they exceed 100 MB", () => {
   const collector = new ReportCollector();
   const note = { type: "stdout", operation: null, edge: null, data: { text: "x".repeat(1e6) } };
   for (let atUs = 0; atUs < 100; atUs++) collector.note({ machine: "a", incarnation: 1, atUs }, note);
@@ -49,7 +49,7 @@ test("logs past the limit cannot be read", () => {
   expect(() => logs.length).toThrow("exceed 100 MB");
 });
 
-describe("lines for Antithesis", () => {
+describe("parsing of Antithesis SDK output", () => {
   function read(text: string): unknown[] {
     const { notes, reporter } = listening();
     const capture = createCapture(reporter);
@@ -68,16 +68,22 @@ describe("lines for Antithesis", () => {
     ["reachability", true, true, true, "reachable", "passed"],
     ["reachability", false, false, false, null, null],
     ["reachability", false, true, false, "unreachable", "failed"],
-  ])("%s, must_hit %s, hit %s, condition %s", (assert_type, must_hit, hit, condition, kind, status) => {
-    const line = { antithesis_assert: { assert_type, must_hit, hit, condition, message: "é", id: "é" } };
-    expect(read(`{"antithesis_setup":{"status":"complete"}}\n${JSON.stringify(line)}`)).toEqual(
-      kind === null ? [] : [{ kind, status, message: "é" }],
-    );
-  });
+  ])(
+    "maps type %s, must_hit %s, hit %s, condition %s to the matching assertion status",
+    (assert_type, must_hit, hit, condition, kind, status) => {
+      const line = { antithesis_assert: { assert_type, must_hit, hit, condition, message: "é", id: "é" } };
+      expect(read(`{"antithesis_setup":{"status":"complete"}}\n${JSON.stringify(line)}`)).toEqual(
+        kind === null ? [] : [{ kind, status, message: "é" }],
+      );
+    },
+  );
 
-  test.each(["{\n", '{"antithesis_assert":{"hit":"yes"}}\n'])("%j fails the run", (text) => {
-    expect(read(text)).toMatchObject([
-      { status: "failed", message: expect.stringContaining("cannot be read") },
-    ]);
-  });
+  test.each(["{\n", '{"antithesis_assert":{"hit":"yes"}}\n'])(
+    "the malformed line %j fails the run",
+    (text) => {
+      expect(read(text)).toMatchObject([
+        { status: "failed", message: expect.stringContaining("cannot be read") },
+      ]);
+    },
+  );
 });

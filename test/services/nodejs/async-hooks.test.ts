@@ -4,7 +4,7 @@ import type { ProgramInstance } from "../../../sim/services/nodejs/program-insta
 
 // Node keeps each storage that is in use, and each makes all promises of the process dearer.
 
-test("what a program keeps for its requests ends with its instance", () => {
+test("a program's AsyncLocalStorage is cleared when the program ends", () => {
   const ends: (() => void)[] = [];
   const instance: Pick<ProgramInstance, "atEnd"> = { atEnd: (work) => ends.push(work) };
   const { AsyncLocalStorage } = createAsyncHooks(instance as ProgramInstance);

@@ -4,7 +4,7 @@ import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { folderOf } from "../../support/folder-of.ts";
 
-test("reading and caching its modules leaves no trace in the buffers of a program", async () => {
+test("loading and caching modules does not shift the offsets of a program's pooled buffers", async () => {
   // In Node.js 26, where a pool begins depends on its address.
   const folder = folderOf({
     "main.cjs": `const start = Buffer.from("a").byteOffset;

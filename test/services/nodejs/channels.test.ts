@@ -5,7 +5,7 @@ import { fixture } from "../../support/node-fixture.ts";
 const openPorts = (): number =>
   process.getActiveResourcesInfo().filter((kind) => kind === "MessagePort").length;
 
-test("messages stay on their machine, and channels close with the program", async () => {
+test("channel messages stay on their machine, and their ports close when the program ends", async () => {
   const program = await fixture("broadcaster.mjs");
   const before = openPorts();
   const { kernel, written, endings } = createMachines({ programs: { n1: program, n2: program } });

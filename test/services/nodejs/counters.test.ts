@@ -29,7 +29,7 @@ test.each([
   "let a = 0\r\nif (!a) a = 1 // one\r\nelse a = 2\r\nreturn a",
   "const f = () => () => {}\n[1].map(f)\nreturn 1",
   "const f = 0 ? 1 : () => {}\n(f)()\nreturn 1",
-])("counters change nothing in %j", (text) => {
+])("coverage counters do not change the result of %j", (text) => {
   const { code, result } = counted(text);
   expect(result).toBe(runInNewContext(`(() => {${text}\n})()`));
   expect(withoutCounters(code)).toBe(text);

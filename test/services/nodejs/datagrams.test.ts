@@ -7,11 +7,11 @@ const packet = {
   bytes: Buffer.from("requests:1|c"),
 };
 
-test("a datagram arrives as it was sent", () => {
+test("a datagram round-trips through encodePacket and decodePacket", () => {
   expect(decodePacket(encodePacket(packet))).toEqual(packet);
 });
 
-test("a trace shows what a datagram says", () => {
+test("describePacket shows a datagram's ports and text", () => {
   expect(describePacket(encodePacket(packet))).toEqual({
     type: "datagram",
     from: 50_000,
@@ -20,7 +20,7 @@ test("a trace shows what a datagram says", () => {
   });
 });
 
-test("with bits that are flipped it is none any more", () => {
+test("a datagram with a flipped bit is rejected and described as damaged", () => {
   const frame = encodePacket(packet);
   for (let at = 0; at < frame.length; at++) {
     const damaged = Uint8Array.from(frame, (byte, index) => (index === at ? byte ^ 1 : byte));

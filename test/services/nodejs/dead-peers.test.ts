@@ -14,16 +14,16 @@ async function seenOf(happen: (world: World) => void): Promise<string[]> {
   return machines.written.map(({ text, atMs }) => `${text.trim()} ${Math.floor(atMs / 1000)}`);
 }
 
-test("the kernel closes the idle connection of a killed process in order", async () => {
+test("killing a process closes its idle connection cleanly, while a machine crash resets it", async () => {
   expect(await seenOf((world) => world.crash("server", { keepsKernel: true }))).toEqual(["end 3"]);
   expect(await seenOf((world) => world.crash("server"))).toEqual(["ECONNRESET 3"]);
 });
 
-test("keepalive gives up after ten unanswered probes", async () => {
+test("TCP keepalive fails with ETIMEDOUT after ten unacknowledged probes", async () => {
   expect(await seenOf((world) => world.crash("server", { isSilent: true }))).toEqual(["ETIMEDOUT 14"]);
 });
 
-test("a machine that has rebooted resets the first probe", async () => {
+test("a rebooted machine resets the connection at the first keepalive probe", async () => {
   const seen = await seenOf((world) => {
     world.crash("server", { isSilent: true });
     world.restart("server");
@@ -31,7 +31,7 @@ test("a machine that has rebooted resets the first probe", async () => {
   expect(seen).toEqual(["ECONNRESET 4"]);
 });
 
-test("the kernel of a paused process answers probes", async () => {
+test("keepalive probes keep a connection to a paused process open", async () => {
   expect(await seenOf((world) => world.machine("server").processor.impose({}, { isPaused: true }))).toEqual(
     [],
   );

@@ -20,7 +20,7 @@ const runWith = async (seed: number) => {
   return { ...machines, said };
 };
 
-test("after a crash a program finds all that it synced, and of the rest what luck left", async () => {
+test("synced data survives a crash, while unsynced data may be truncated or lost", async () => {
   const kinds = new Set<string>();
   for (let seed = 1; seed <= 40; seed++) {
     const { kernel, world, said, ...machines } = await runWith(seed);
@@ -39,7 +39,7 @@ test("after a crash a program finds all that it synced, and of the rest what luc
   expect([...kinds]).toEqual(expect.arrayContaining(["cut", "old name"]));
 });
 
-test("a lost disk is lost with all files, and a full one takes no more", async () => {
+test("a full disk fails writes with ENOSPC, and a lost disk loses all files", async () => {
   const { kernel, world, said } = await runWith(1);
   const backup = {};
   world.disk("n1").impose(backup, { isFull: true });

@@ -18,7 +18,7 @@ test.each([
   [String.raw`C:\shop`, String.raw`\\server\share\a.js`, "/UNC:/server/share/a.js"],
   [String.raw`\\server\share\shop`, String.raw`\\server\share\shop\a.js`, "/shop/a.js"],
   [String.raw`\\server\share\shop`, String.raw`C:\a.js`, "/C:/a.js"],
-])("in %s, the path %s of Windows is %s, and back", (cwd, windows, simulated) => {
+])("with the cwd %s, the Windows path %s converts to %s and back", (cwd, windows, simulated) => {
   expect(fromWindows(windows, cwd).replace(/(?<=:)\/$/, "")).toBe(simulated);
   expect(fromWindows(simulated, cwd)).toBe(simulated);
   expect(toWindows(simulated, cwd)).toBe(windows);
@@ -30,11 +30,11 @@ test.each([
   [String.raw`\\?\C:\shop\a.js`, "/shop/a.js"],
   [String.raw`\\?\UNC\server\share\a.js`, "/UNC:/server/share/a.js"],
   [String.raw`.\src\a.js`, "./src/a.js"],
-])("another spelling, %s, is %s", (windows, simulated) => {
+])("fromWindows converts the path %s to %s", (windows, simulated) => {
   expect(fromWindows(windows, String.raw`C:\shop`)).toBe(simulated);
 });
 
-test("services get paths only through the border", () => {
+test("only allowlisted files in sim/services import node:path directly", () => {
   const root = join(import.meta.dirname, "../../../sim/services");
   const direct = readdirSync(root, { recursive: true, encoding: "utf8" }).filter(
     (file) =>
@@ -63,18 +63,15 @@ test("services get paths only through the border", () => {
   ]);
 });
 
-test.runIf(process.arch === "x64")(
-  "the constants for other computers are those that Node has on Linux",
-  () => {
-    const { files, ...others } = linuxConstants();
-    const { errno, signals, dlopen } = os.constants;
-    expect(others).toEqual({ errno, signals, dlopen });
-    expect(Object.keys(files)).toContain("O_APPEND");
-    expect(fs.constants).toMatchObject(files);
-  },
-);
+test.runIf(process.arch === "x64")("linuxConstants matches the constants of Node.js on Linux", () => {
+  const { files, ...others } = linuxConstants();
+  const { errno, signals, dlopen } = os.constants;
+  expect(others).toEqual({ errno, signals, dlopen });
+  expect(Object.keys(files)).toContain("O_APPEND");
+  expect(fs.constants).toMatchObject(files);
+});
 
-test("a portable path leads back to its file, and is printed from the folder of the command", () => {
+test("portablePath round-trips through hostPath, and fromHere prints it relative to the cwd", () => {
   const [own, hoisted] = [join(process.cwd(), "src/a.js"), join(process.cwd(), "../node_modules/b.js")];
   expect(portablePath(own)).toBe("/@app/src/a.js");
   expect([own, hoisted].map((path) => hostPath(portablePath(path)))).toEqual([own, hoisted]);
@@ -83,32 +80,35 @@ test("a portable path leads back to its file, and is printed from the folder of 
   );
 });
 
-test("only the whole name of that folder is taken out of a text", () => {
+test("fromHere strips the cwd from paths, but not from names that merely contain it", () => {
   const cwd = process.cwd();
   expect(fromHere(`in ${cwd}, and ${cwd}/a.js`)).toBe("in ., and a.js");
   const others = `${cwd}-2/a.js ${cwd}.bak /api${cwd}/a /@apple/a /@app`;
   expect(fromHere(others)).toBe(others);
 });
 
-test("a scope of packages named @app is no portable path", () => {
+test("fromHere leaves the npm scope @app unchanged", () => {
   expect(fromHere("at /@app/node_modules/@app/db/a.js:1:2, from ./@app/b.js")).toBe(
     "at node_modules/@app/db/a.js:1:2, from ./@app/b.js",
   );
 });
 
-test.each(["\u001b[32m", String.raw`\u001b[1;32m`, String.raw`in\n`])("a path may follow %j", (before) => {
-  for (const folder of [process.cwd(), "/@app"])
-    expect(fromHere(`${before}${folder}/a.js`)).toBe(`${before}a.js`);
-});
+test.each(["\u001b[32m", String.raw`\u001b[1;32m`, String.raw`in\n`])(
+  "fromHere shortens a path that directly follows %j",
+  (before) => {
+    for (const folder of [process.cwd(), "/@app"])
+      expect(fromHere(`${before}${folder}/a.js`)).toBe(`${before}a.js`);
+  },
+);
 
-test("a path from a stack trace leads to the files that the program has written", async () => {
+test("a path taken from a stack trace resolves to files that the program has written", async () => {
   expect(await printedBy({ n1: await fixture("own-frame.cjs") })).toBe("true same true 7 7\n");
 });
 
 test.each([
   ["x64", false],
   ["arm64", true],
-])("on %s, whether sharp keeps an addon that finds no SSE 4.2 is %s", (arch, answer) => {
+])("on %s, sharp's failed SSE 4.2 check is made to return %s", (arch, answer) => {
   vi.stubGlobal("process", Object.create(process, { arch: { value: arch } }));
   onTestFinished(() => void vi.unstubAllGlobals());
   const addon = { _isUsingX64V2: () => false };
@@ -130,12 +130,12 @@ test.each([
     MAC,
     "/linux-x64/node_modules/a/napi-v6-darwin-unknown-arm64/a.node",
   ],
-] as const)("the addon %s has another name on %o", (asked, computer, installed) => {
+] as const)("namesForHost maps the Linux addon %s to its name on %o", (asked, computer, installed) => {
   expect(namesForHost(asked, computer)).toContain(installed);
   expect(namesForHost(asked, { platform: "linux", arch: "x64" })).toEqual([]);
 });
 
-test("of a package with addons for all platforms, that of this computer is loaded", () => {
+test("addonForHost picks the host's prebuilt addon from a multi-platform package", () => {
   const folder = mkdtempSync(join(tmpdir(), "addons-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [linux = "", ...others] = [

@@ -16,7 +16,7 @@ async function run(killed: string) {
   return { lines: written.map(({ text }) => text), digest: kernel.digest(), kernel: new WeakRef(kernel) };
 }
 
-test("HTTP/2 measures virtual time, repeats itself, and notices a killed server", async () => {
+test("HTTP/2 pings use virtual time, runs are repeatable, and a killed server closes the session", async () => {
   const [first, second] = [await run("server"), await run("server")];
   expect(first.lines.at(-2)).toMatch(/^ping 2 /);
   expect(first.lines.at(-1)).toBe("closed\n");

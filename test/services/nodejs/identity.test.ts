@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { identity } from "../../../sim/services/nodejs/process/identity.ts";
 
-test("a program stays who it is, and may become nobody else", () => {
+test("a program runs as uid 1000, and switching to another user fails with EPERM", () => {
   expect([identity.getuid(), identity.getgid(), identity.getgroups()]).toEqual([1000, 1000, [1000]]);
   expect(() => identity.setuid("node")).not.toThrow();
   expect(() => identity.setgid(1000)).not.toThrow();

@@ -4,7 +4,7 @@ import { createMachines } from "../../../sim/services/nodejs/machines.ts";
 import { loadProgram } from "../../../sim/services/nodejs/program/program.ts";
 import { writeProject } from "../../support/project.ts";
 
-test("a session of the inspector can be made, but not connected", async () => {
+test("an inspector Session can be created, but connect() throws", async () => {
   const code =
     'const session = new (require("inspector").Session)(); console.log("made"); session.connect();';
   const program = await loadProgram(join(writeProject({ "main.cjs": code }), "main.cjs"));

@@ -52,7 +52,7 @@ test.each([
   ...AT_ANY_TIME,
   ...WHILE_LOADING,
   ...AT_ANY_TIME.map(([change, look]): Probe => [`setTimeout(() => { ${change} }, 50)`, look]),
-])("%s holds for that program alone", async (change, look) => {
+])("the global change %s is visible only to the program that made it", async (change, look) => {
   const looks = (name: string, atMs: number): string =>
     `setTimeout(() => console.log("${name}", (${look}) === 77), ${atMs})`;
   const plain = await program(looks("plain", 100));
@@ -61,7 +61,7 @@ test.each([
   expect(await printedBy({ plain })).toBe("plain false\n");
 });
 
-test("a late change through an alias is reported, and undone after the run", async () => {
+test("a change to a built-in through an alias after startup is reported, and undone after the run", async () => {
   const write = vi.spyOn(process.stderr, "write").mockReturnValue(true);
   const patched = await program("const alias = Map.prototype; setTimeout(() => (alias.late = 1), 50)");
   await printedBy({ patched, plain: await program("setTimeout(() => {}, 100)") });
@@ -85,7 +85,7 @@ async function warningsOfWaits(text: string, pause: (index: number) => unknown):
   return write.mock.calls.flat();
 }
 
-test("waits that follow each other share one baseline, and still find a late change", async () => {
+test("consecutive kernel.run calls reuse one snapshot of built-ins, and still detect a late change", async () => {
   const record = vi.spyOn(Baseline.prototype, "record");
   const text = "const alias = Set.prototype; setTimeout(() => (alias.late = 1), 55)";
   const warnings = await warningsOfWaits(text, (index) => {
@@ -99,7 +99,7 @@ test("waits that follow each other share one baseline, and still find a late cha
 test.each([
   ["a replacement", "at once"],
   ["an assignment", "after a callback"],
-])("%s between two waits, %s, is not taken for a program's change", async (_, when) => {
+])("%s made by the host between kernel.run calls (%s) is not blamed on a program", async (_, when) => {
   const own = (): void => {};
   const replacement = replaceMethod(WeakSet.prototype, when, () => own);
   onTestFinished(() => replacement.remove());
@@ -123,22 +123,25 @@ test.each<[string, PropertyDescriptor | undefined, PropertyDescriptor]>([
   ["another read-only value", { value: 1 }, { value: 2 }],
   ["another getter", { get: () => 1 }, { get: () => 2 }],
   ["a value replaced by a getter that throws", { value: 1, writable: true }, { get: failingGetter }],
-])("%s between two waits is restored after a program has patched it", async (_, first, second) => {
-  const define = (property: PropertyDescriptor): unknown =>
-    Object.defineProperty(WeakSet, "own", { ...property, configurable: true });
-  onTestFinished(() => void Reflect.deleteProperty(WeakSet, "own"));
-  if (first !== undefined) define(first);
-  const text = "setTimeout(() => Object.defineProperty(WeakSet, 'own', { value: 77 }), 75)";
-  const warnings = await warningsOfWaits(text, async (index) => {
-    if (index !== 5) return;
-    await setImmediate();
-    define(second);
-  });
-  expect(warnings).toEqual([]);
-  expect(Object.getOwnPropertyDescriptor(WeakSet, "own")).toMatchObject(second);
-});
+])(
+  "%s, defined by the host between kernel.run calls, is restored after a program patches it",
+  async (_, first, second) => {
+    const define = (property: PropertyDescriptor): unknown =>
+      Object.defineProperty(WeakSet, "own", { ...property, configurable: true });
+    onTestFinished(() => void Reflect.deleteProperty(WeakSet, "own"));
+    if (first !== undefined) define(first);
+    const text = "setTimeout(() => Object.defineProperty(WeakSet, 'own', { value: 77 }), 75)";
+    const warnings = await warningsOfWaits(text, async (index) => {
+      if (index !== 5) return;
+      await setImmediate();
+      define(second);
+    });
+    expect(warnings).toEqual([]);
+    expect(Object.getOwnPropertyDescriptor(WeakSet, "own")).toMatchObject(second);
+  },
+);
 
-test("a wait in which no program runs does not read the shared objects", async () => {
+test("a kernel.run call in which no program runs takes no snapshot of built-ins", async () => {
   const machines = createMachines({ programs: { n1: await program("setTimeout(() => {}, 500)") } });
   await machines.kernel.run(100_000);
   await setImmediate();
@@ -151,7 +154,7 @@ test("a wait in which no program runs does not read the shared objects", async (
   expect(record).toHaveBeenCalledOnce();
 });
 
-test("a run finds nothing of the last one in Node's pools", async () => {
+test("Node's buffer and HTTP parser pools carry no state from one run to the next", async () => {
   // Node 26 aligns its pool to 64 bytes of real memory, so the low bits of an offset are random.
   const n1 = await program(`const { parsers } = require("_http_common");
     console.log(Buffer.from("left".repeat(100)).byteOffset >> 6, parsers.list.length, Buffer.allocUnsafe(5000).some(Boolean));

@@ -27,7 +27,7 @@ class Box {
 const result = text + new Box(2).twice();
 result`;
 
-test("compiled statements are in their written lines, and mean the same", () => {
+test("compiled TypeScript keeps each statement on its source line, with the same behaviour", () => {
   const { code } = keepLines("/lines.ts", compileTypeScript("/lines.ts", WRITTEN));
   const declarations = (text: string): unknown[] =>
     text

@@ -9,7 +9,7 @@ const FILLER = "-".repeat(2_000_000);
 const READ = `const fs = require("fs"), fd = fs.openSync(__dirname + "/large", "r+"), bytes = Buffer.alloc(4);
   const at = (position) => bytes.toString("latin1", 0, fs.readSync(fd, bytes, 0, 4, position));`;
 
-test("a result depends only on those parts of a large file that the program has read", async () => {
+test("a cached result depends only on the parts of a large file that the program read", async () => {
   const main = `${READ} console.log(at(0), at(2_000_006), at(3_000_000).length);`;
   const folder = writeProject({ large: `head${FILLER}tail`, "main.cjs": main });
   const app = await loadProgram(join(folder, "main.cjs"));

@@ -108,7 +108,7 @@ const PROJECTS: Readonly<Record<string, Files>> = {
 };
 
 test.each(Object.entries(PROJECTS))(
-  "%s: as in Node.js, at each start",
+  "%s: modules load as in real Node.js, on the first and second start",
   async (_name, { NODE_OPTIONS = "", ...files }) => {
     const cwd = writeProject(files);
     const file = join(cwd, Object.keys(files)[0] as string);

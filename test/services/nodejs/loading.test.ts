@@ -15,7 +15,7 @@ function writeProgram(name: string, text: string): string {
   return file;
 }
 
-test("a program that is not there, or imports what is not there, is named with the file", async () => {
+test("a missing program or import is rejected with the file's name", async () => {
   await expect(loadProgram("/no/such/program.ts")).rejects.toThrow(
     "/no/such/program.ts: there is no such file",
   );
@@ -23,7 +23,7 @@ test("a program that is not there, or imports what is not there, is named with t
   await expect(loadProgram(file)).rejects.toThrow(`${file}:1:25: Could not resolve './nowhere.mjs'`);
 });
 
-test("a package that is not installed is named, also beside one in sloppy mode", async () => {
+test("a missing package is named even if another import is a sloppy-mode module", async () => {
   const file = writeProgram(
     "buyer.mjs",
     'import old from "old";\nimport gone from "gone";\nconsole.log(old, gone);\n',
@@ -56,20 +56,23 @@ test.each([
     "old/config",
     'the package old is there, but does not provide it: check its version, its "exports", and whether it is built',
   ],
-])("the advice for %s, which misses %s, names no more than a package", async (name, specifier, advice) => {
-  const file = writeProgram(name, `import "${specifier}";\n`);
-  for (const folder of ["lib", "node_modules/old"])
-    mkdirSync(join(dirname(file), folder), { recursive: true });
-  writeFileSync(
-    join(dirname(file), "tsconfig.json"),
-    '{ "compilerOptions": { "paths": { "@app/*": ["./lib/*"] } } }',
-  );
-  await expect(loadProgram(file)).rejects.toMatchObject({
-    message: `${file}: there is no module ${specifier}: ${advice}`,
-  });
-});
+])(
+  "the error for %s, which imports the missing %s, gives advice on the package, not the subpath",
+  async (name, specifier, advice) => {
+    const file = writeProgram(name, `import "${specifier}";\n`);
+    for (const folder of ["lib", "node_modules/old"])
+      mkdirSync(join(dirname(file), folder), { recursive: true });
+    writeFileSync(
+      join(dirname(file), "tsconfig.json"),
+      '{ "compilerOptions": { "paths": { "@app/*": ["./lib/*"] } } }',
+    );
+    await expect(loadProgram(file)).rejects.toMatchObject({
+      message: `${file}: there is no module ${specifier}: ${advice}`,
+    });
+  },
+);
 
-test("a folder is no program, and a package.json that is not valid JSON is blamed", async () => {
+test("loadProgram rejects a folder, and reports an invalid package.json", async () => {
   const file = writeProgram("sound.mjs", "console.log(1);\n");
   const folder = dirname(file);
   await expect(loadProgram(folder)).rejects.toThrow(`${folder}: this is a folder; name the file in it`);
@@ -77,7 +80,7 @@ test("a folder is no program, and a package.json that is not valid JSON is blame
   await expect(loadProgram(file)).rejects.toThrow(`${file}: the package.json next to it, or in a folder`);
 });
 
-test("an error of a package that is imported is told with the file that imports it", async () => {
+test("an error thrown while a package loads is attributed to the file that imports it", async () => {
   const file = writeProgram("user.mjs", 'import needy from "needy";\n\nconsole.log(needy);\n');
   const folder = join(dirname(file), "node_modules", "needy");
   mkdirSync(folder, { recursive: true });
@@ -91,7 +94,7 @@ test("an error of a package that is imported is told with the file that imports 
   expect(ownPlace(stack)).toBe(`${file}:1:1`);
 });
 
-test("a name that the program computes finds what comes with Node, and fails as in Node for what is missing", async () => {
+test("a computed import() resolves built-in modules, and fails as in Node for a missing file", async () => {
   const file = writeProgram(
     "computed.mjs",
     `const text = "import(name) stays as it is";
@@ -115,19 +118,22 @@ test.each([
   ["child_process", "spawn", 'require("node:child_process").spawn("node")'],
   ["domain", "create", 'require("node:domain").create()'],
   ["fs", "symlinkSync", 'require("node:fs").symlinkSync("a", "b")'],
-])("%s ends the program with the place and what to do, though it is caught", async (_module, name, call) => {
-  const file = writeProgram(
-    "uses.cjs",
-    `console.log("loaded");\ntry {\n  ${call};\n} catch {}\nconsole.log("never");\n`,
-  );
-  const { kernel, endings, written } = createMachines({ programs: { n1: await loadProgram(file) } });
-  await kernel.run(1_000_000);
-  expect(written).toHaveLength(2);
-  expect(written[1]?.text).toMatch(
-    new RegExp(`^Uncaught UnsimulatedError: ${file}:3:\\d+: .*${name} cannot be simulated: .+`),
-  );
-  expect(endings).toMatchObject([{ machine: "n1", code: 1 }]);
-});
+])(
+  "an unsupported %s call ends the program with its location and advice, even if caught",
+  async (_module, name, call) => {
+    const file = writeProgram(
+      "uses.cjs",
+      `console.log("loaded");\ntry {\n  ${call};\n} catch {}\nconsole.log("never");\n`,
+    );
+    const { kernel, endings, written } = createMachines({ programs: { n1: await loadProgram(file) } });
+    await kernel.run(1_000_000);
+    expect(written).toHaveLength(2);
+    expect(written[1]?.text).toMatch(
+      new RegExp(`^Uncaught UnsimulatedError: ${file}:3:\\d+: .*${name} cannot be simulated: .+`),
+    );
+    expect(endings).toMatchObject([{ machine: "n1", code: 1 }]);
+  },
+);
 
 test("a damaged native addon fails as in Node", async () => {
   const file = writeProgram(
@@ -141,12 +147,12 @@ test("a damaged native addon fails as in Node", async () => {
   expect(written[0]?.text).toContain(`ERR_DLOPEN_FAILED ${addon}: `);
 });
 
-test("a program with a syntax error is named with the place", async () => {
+test("a syntax error is reported with its file, line and column", async () => {
   const file = writeProgram("broken.ts", "const a: number = 1;\nconst b = (;\n");
   await expect(loadProgram(file)).rejects.toThrow(`${file}:2:12: Unexpected token`);
 });
 
-test("a CommonJS module knows its own place, whatever stands in front of its code", async () => {
+test("a CommonJS module keeps __filename and its strict mode after a shebang, comment or directive", async () => {
   const beginnings = [
     "",
     "'use strict'\n",
@@ -164,7 +170,7 @@ test("a CommonJS module knows its own place, whatever stands in front of its cod
   }
 });
 
-test("a substitute also reaches dependencies, and may wrap the original", async () => {
+test("a substituted package also applies to dependencies, and can wrap the original", async () => {
   const folder = writeProject({
     "main.mjs": 'import user from "user"; import part from "absent/part.js"; console.log(user, part);',
     "wrapper.cjs": 'module.exports = `wrapped ${require("native")}`;',
@@ -181,13 +187,13 @@ test("a substitute also reaches dependencies, and may wrap the original", async 
   );
 });
 
-test("an option of Node that would be skipped is refused", async () => {
+test("an unsupported option in NODE_OPTIONS is rejected", async () => {
   await expect(
     loadProgram(writeProgram("a.js", ""), {}, { NODE_OPTIONS: "--preserve-symlinks" }),
   ).rejects.toThrow("--preserve-symlinks in NODE_OPTIONS cannot be simulated");
 });
 
-test("a command that a program asks is not found, with a warning", async () => {
+test("execFile of an external command fails with ENOENT and a warning", async () => {
   const file = writeProgram(
     "asks.cjs",
     'require("child_process").execFile("npm", ["-v"], ({ code }) => console.log(code));',
@@ -197,7 +203,7 @@ test("a command that a program asks is not found, with a warning", async () => {
   );
 });
 
-test("the command of a package is found behind the shell script of pnpm", () => {
+test("a package's command resolves to its bin file, not to pnpm's shell shim", () => {
   const folder = writeProject({
     "node_modules/.bin/serve": "#!/bin/sh",
     "node_modules/@a/b/package.json": '{ "bin": { "serve": "bin/run" } }',
@@ -210,7 +216,7 @@ test("the command of a package is found behind the shell script of pnpm", () => 
   expect(machine?.file).toBe(join(folder, "node_modules/@a/b/bin/run"));
 });
 
-test("an assignment to the bare name of a global holds for all modules of that program", async () => {
+test("reassigning a global affects all modules of that program, and no other program", async () => {
   const folder = writeProject({
     "main.cjs":
       'const name = require("./name.cjs");\nPromise = class Own extends Promise {};\nconsole.log(Promise.name, name());',

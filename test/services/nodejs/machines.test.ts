@@ -11,7 +11,7 @@ const textOf = ({ written }: Machines, machine: string): string =>
 test.each([
   ["http-client.ts", '200 Thu, 01 Jan 2026 00:00:00 GMT {"hi":"1","served":1,"at":1767225600204}\n'],
   ["fetch-client.ts", '200 true {"hi":"2","served":1,"at":1767225600204}\n2\n'],
-])("express answers %s on another machine", async (name, answer) => {
+])("an Express server responds to %s running on another machine", async (name, answer) => {
   const machines = createMachines({
     programs: { api: await fixture("express-server.ts"), client: await fixture(name) },
   });
@@ -21,7 +21,7 @@ test.each([
   expect(machines.endings).toMatchObject([{ machine: "client", code: 0 }]);
 });
 
-test("each life has variables of its own, and a crash loses them", async () => {
+test("a crash loses a program's in-memory state, and requests fail until it restarts", async () => {
   const machines = createMachines({
     programs: { api: await fixture("express-server.ts"), client: await fixture("patient-client.ts") },
   });
@@ -46,7 +46,7 @@ test("each life has variables of its own, and a crash loses them", async () => {
   `);
 });
 
-test("the seed decides all that happens", async () => {
+test("the same seed gives an identical run, and another seed gives a different one", async () => {
   const programs = { api: await fixture("express-server.ts"), client: await fixture("chance-client.ts") };
   const runWith = async (seed: number) => {
     const { kernel, written, endings } = createMachines({ programs, seed, network: { loss: 0.1 } });
@@ -62,7 +62,7 @@ test("the seed decides all that happens", async () => {
 test.each([
   [0, 100, 100],
   [0.3, 50, 90],
-])("of datagrams to another machine some are lost, at a loss of %s", async (loss, least, most) => {
+])("the share of UDP datagrams delivered matches a network loss rate of %s", async (loss, least, most) => {
   const machines = createMachines({
     programs: { metrics: await fixture("metrics-server.ts"), client: await fixture("metrics-client.ts") },
     network: { loss },
@@ -73,7 +73,7 @@ test.each([
   expect(count).toBeLessThanOrEqual(most);
 });
 
-test("what a program changes of Node's classes is over with the run", async () => {
+test("a program's changes to Node's classes are undone after the run", async () => {
   const programs = { one: await fixture("class-changer.ts") };
   for (const _run of [1, 2]) {
     const machines = createMachines({ programs });
@@ -83,7 +83,7 @@ test("what a program changes of Node's classes is over with the run", async () =
   }
 });
 
-test("what a program adds to a class of the language works for all, and is over with the run", async () => {
+test("two programs can each add a method to Promise, which is removed after the run", async () => {
   const changer = await fixture("promise-changer.ts");
   for (const _run of [1, 2]) {
     const machines = createMachines({ programs: { one: changer, two: changer } });
@@ -94,7 +94,7 @@ test("what a program adds to a class of the language works for all, and is over 
   }
 });
 
-test("what a program changes of Node's defaults and of the classes of values is over with the run", async () => {
+test("a program's changes to Node's defaults and built-in classes do not reach the next run", async () => {
   const programs = { one: await fixture("default-changer.mjs") };
   for (const _run of [1, 2]) {
     const machines = createMachines({ programs });
@@ -103,7 +103,7 @@ test("what a program changes of Node's defaults and of the classes of values is 
   }
 });
 
-test("each program may define a property of a class, which is gone after the run", async () => {
+test("two programs can define the same property on a built-in, and it is removed after the run", async () => {
   const definer = await fixture("definer.mjs");
   const machines = createMachines({ programs: { one: definer, two: definer } });
   await machines.kernel.run(SECOND_US);
@@ -111,7 +111,7 @@ test("each program may define a property of a class, which is gone after the run
   expect(["first" in Set.prototype, "one" in Set, "two" in Set]).toEqual([false, false, false]);
 });
 
-test("what a program changes of classes and of the global object lasts through a long run", async () => {
+test("a program's changes to built-ins and globalThis last for the whole run, and no longer", async () => {
   const machines = createMachines({ programs: { one: await fixture("lasting-changer.mjs") } });
   await machines.kernel.run(SECOND_US);
   expect(textOf(machines, "one")).toBe("hello 50\n");
@@ -122,7 +122,7 @@ test.each([
   ["yes", "data \nend \nclose \n"],
   ["no", "data \nerror ECONNRESET\nclose \n"],
 ])(
-  "a program that ends closes its connections as an operating system does, all read: %s",
+  "an exiting program closes a connection cleanly only if it read all data (all read: %s)",
   async (reads, seen) => {
     const machines = createMachines({
       programs: { server: await fixture("exit-server.ts"), client: await fixture("watching-client.ts") },

@@ -8,7 +8,7 @@ afterEach(() => void vi.restoreAllMocks());
 
 const own = createDerivations() as unknown as typeof crypto;
 
-test("a hash is computed once, and a program cannot change it for the next", () => {
+test("scryptSync results are cached, and mutating one does not corrupt the cache", () => {
   const wanted = crypto.scryptSync("secret", "salt", 16, { N: 16, r: 2 });
   const computed = vi.spyOn(crypto, "scryptSync");
   own.scryptSync("secret", "salt", 16, { N: 16, r: 2 }).fill(0);
@@ -20,7 +20,7 @@ test("a hash is computed once, and a program cannot change it for the next", () 
   expect(() => own.scryptSync("secret", "salt", 16, { N: 3 })).toThrow(/Invalid scrypt param/);
 });
 
-test("inputs that differ have different keys, and those that are not plain data have none", () => {
+test("memoKey gives distinct keys to distinct inputs, and null for anything but plain data", () => {
   const inputs = [
     ["ab", "c"],
     ["a", "bc"],
@@ -39,7 +39,7 @@ test("inputs that differ have different keys, and those that are not plain data 
   expect([[withGetter], [new Map()], [() => 1]].map(memoKey)).toEqual([null, null, null]);
 });
 
-test("the memo drops what has been unused for longest", () => {
+test("Memo evicts the least recently used entry, and skips an oversized value", () => {
   const memo = new Memo(2500);
   const value = "x".repeat(1000);
   memo.set("a", value);
@@ -50,7 +50,7 @@ test("the memo drops what has been unused for longest", () => {
   expect(["a", "b", "c", "too large"].filter((key) => memo.get(key) === value)).toEqual(["a", "c"]);
 });
 
-test("PBKDF2 of subtle does its iterations once for each password", async () => {
+test("subtle.deriveBits runs the full PBKDF2 iterations only once per password", async () => {
   const algorithm = { name: "PBKDF2", hash: "SHA-256", salt: Buffer.from("salt"), iterations: 100 };
   const asked = vi.spyOn(crypto.subtle, "deriveBits");
   for (const password of ["one", "one", "two"]) {
@@ -63,7 +63,7 @@ test("PBKDF2 of subtle does its iterations once for each password", async () => 
   );
 });
 
-test("a key that is made again draws the same numbers, and tests no prime", () => {
+test("regenerating an RSA key consumes the same random bytes, but skips the primality tests", () => {
   function generate() {
     let drawCount = 0;
     const draw = (outputLength: number) =>

@@ -93,7 +93,7 @@ function gapsOf(name: string, original: Members, own: Members): string[] {
   });
 }
 
-test("each function of Node.js is simulated, refused by name, or known to be harmless", async () => {
+test("every Node.js built-in function is simulated, explicitly unsupported, or listed as harmless", async () => {
   const folder = writeProject({ "main.cjs": "" });
   const file = join(folder, "main.cjs");
   const names = builtinModules.filter((name) => !HARMLESS_MODULES.test(name) && !REFUSED_MODULES.test(name));
@@ -131,7 +131,7 @@ const printedIn = async (folder: string): Promise<string> =>
   printedBy({ app: await loadProgram(join(folder, "main.cjs")) });
 
 test.runIf("globSync" in fs)(
-  "glob finds what Node.js finds, among the files of the project and those that were written",
+  "fs.glob matches real Node.js, for project files and files written during the run",
   async () => {
     const folder = writeProject({
       "a/one.js": "",
@@ -164,8 +164,10 @@ test.runIf("globSync" in fs)(
   },
 );
 
-test.runIf("mkdtempDisposableSync" in fs)("a disposable folder goes with its files", async () => {
-  const main = `const fs = require("fs");
+test.runIf("mkdtempDisposableSync" in fs)(
+  "disposing a mkdtempDisposable folder removes it and its files",
+  async () => {
+    const main = `const fs = require("fs");
     fs.promises.mkdtempDisposable(__dirname + "/a").then(async (one) => {
       const other = fs.mkdtempDisposableSync(__dirname + "/b");
       for (const { path } of [one, other]) fs.writeFileSync(path + "/file", "");
@@ -173,11 +175,12 @@ test.runIf("mkdtempDisposableSync" in fs)("a disposable folder goes with its fil
       other[Symbol.dispose]();
       console.log(fs.readdirSync(__dirname));
     });`;
-  expect(await printedIn(writeProject({ "main.cjs": main }))).toBe("[ 'main.cjs' ]\n");
-});
+    expect(await printedIn(writeProject({ "main.cjs": main }))).toBe("[ 'main.cjs' ]\n");
+  },
+);
 
 test.runIf("randomUUIDv7" in real("crypto"))(
-  "a UUID of version 7 has the machine's time, and repeats",
+  "randomUUIDv7 uses the virtual clock and is repeatable",
   async () => {
     const main = `const id = require("crypto").randomUUIDv7();
     console.log(id, Date.now() - parseInt(id.replace("-", "").slice(0, 12), 16));`;

@@ -13,7 +13,7 @@ async function linesOf(seed: number): Promise<readonly string[]> {
 let first: readonly string[];
 beforeAll(async () => void (first = await linesOf(1)));
 
-test("keys, signatures and the computer come from the plan", async () => {
+test("generated keys and signatures depend only on the seed, and OS information is fixed", async () => {
   expect(await linesOf(1)).toEqual(first);
   const hashes = [...first, ...(await linesOf(2))].flatMap((line) => line.match(/\b[0-9a-f]{40}\b/g) ?? []);
   expect(hashes).toHaveLength(28);
@@ -22,14 +22,14 @@ test("keys, signatures and the computer come from the plan", async () => {
   expect(first).toContain("n1 1 2147483648 /home/node /tmp node\n");
 });
 
-test("no life hears what another says on a channel of the same name", () => {
+test("a process receives nothing from another process's channel of the same name", () => {
   expect(first.filter((line) => line.startsWith("heard"))).toEqual([
     "heard by others false\n",
     "heard by others false\n",
   ]);
 });
 
-test("a name server knows the addresses of machines, and nothing else", async () => {
+test("DNS resolves only the addresses of machines, and gives ENODATA or ENOTFOUND otherwise", async () => {
   const program = await fixture("resolver.mjs");
   const { kernel, written } = createMachines({ programs: { n1: program, n2: program } });
   await kernel.run(1_000_000);
@@ -39,7 +39,7 @@ test("a name server knows the addresses of machines, and nothing else", async ()
   );
 });
 
-test("a program measures itself, and not the simulator", async () => {
+test("a program's diagnostics and delay measurements cover only itself, not the simulator", async () => {
   const program = await fixture("measuring.mjs");
   const { kernel, written } = createMachines({ programs: { n1: program, n2: program } });
   await kernel.run(1_000_000);
@@ -52,7 +52,7 @@ test("a program measures itself, and not the simulator", async () => {
   );
 });
 
-test("each life is warned anew, and measures by its machine's clock", async () => {
+test("each run gets its process warnings afresh, and times with the virtual clock", async () => {
   const program = await fixture("warned.mjs");
   const run = async (): Promise<string> => {
     const { kernel, written } = createMachines({ programs: { n1: program } });

@@ -173,7 +173,7 @@ test("each replaced function and class looks like the original, and can be calle
   ).toEqual([]);
 });
 
-test("replacements work when they are used in the ways of old libraries", async () => {
+test("simulated built-ins support legacy usage such as new on functions and promisify(setTimeout)", async () => {
   const main = `const { promisify } = require("util"), os = require("os"), fs = require("fs");
     console.log(new Buffer.allocUnsafe(3).length, \`\${os.hostname}\` === os.hostname(), new fs.Stats() instanceof fs.Stats);
     console.log(setTimeout === require("timers").setTimeout, promisify(setTimeout) === require("timers/promises").setTimeout);

@@ -17,13 +17,13 @@ async function talk(env: Readonly<Record<string, string>>, network = {}) {
   return { text: textOf("stdout"), warnings: textOf("stderr"), digest: kernel.digest() };
 }
 
-test("a certificate expires by the machine's clock, and not by the real one", async () => {
+test("a TLS certificate expires by the virtual clock, not the real one", async () => {
   // It is good until a minute after the start.
   const { text } = await talk({ CERTIFICATE: "brief" });
   expect(text).toBe("/first\n/second\nCERT_HAS_EXPIRED\nCERT_HAS_EXPIRED\n");
 });
 
-test("the program's environment adds authorities, and can turn all checks off", async () => {
+test("NODE_EXTRA_CA_CERTS adds a CA, and NODE_TLS_REJECT_UNAUTHORIZED=0 disables verification", async () => {
   const all = "/first\n/second\n/third\n/fetched\n";
   const NODE_EXTRA_CA_CERTS = "certificates/authority.pem";
   expect((await talk({ NODE_EXTRA_CA_CERTS })).text).toBe(all);
@@ -32,13 +32,13 @@ test("the program's environment adds authorities, and can turn all checks off", 
   expect(careless.warnings.match(/Warning: Setting the NODE_TLS_REJECT_UNAUTHORIZED/g)).toHaveLength(1);
 });
 
-test("a file of authorities that is not there is worth a warning only", async () => {
+test("a missing NODE_EXTRA_CA_CERTS file only causes a warning", async () => {
   const { text, warnings } = await talk({ NODE_EXTRA_CA_CERTS: "nowhere.pem" });
   expect(text).toBe((await talk({})).text);
   expect(warnings).toContain("Warning: Ignoring extra certs from `nowhere.pem`");
 });
 
-test("how long signatures happen to be changes nothing, also where each byte takes time", async () => {
+test("TLS runs are repeatable on a bandwidth-limited network despite varying signature lengths", async () => {
   const network = { loss: 0.1, bytesPerSecond: 10_000 };
   const first = await talk({}, network);
   for (let i = 0; i < 5; i++) expect(await talk({}, network)).toEqual(first);

@@ -9,26 +9,29 @@ const run = async (files: Files): Promise<string> =>
 test.each([
   ["commonjs", "function"],
   ["module", "undefined"],
-])("paths, endings, types and stack traces under type %s", async (type, require) => {
-  const text = await run({
-    "package.json": JSON.stringify({ type }),
-    "tsconfig.json": '{ "extends": "./base.json", /* a comment */ }',
-    "base.json": '{ "compilerOptions": { "paths": { "@/*": ["./src/*"] } } }',
-    "main.ts": `import { Color, Shape } from "@/parts";
+])(
+  "TypeScript path aliases, extensions, type imports and stack traces work with type: %s",
+  async (type, require) => {
+    const text = await run({
+      "package.json": JSON.stringify({ type }),
+      "tsconfig.json": '{ "extends": "./base.json", /* a comment */ }',
+      "base.json": '{ "compilerOptions": { "paths": { "@/*": ["./src/*"] } } }',
+      "main.ts": `import { Color, Shape } from "@/parts";
       import old from "./old.cjs";
       interface Gone {}
       const shape: Shape = new Error();
       console.log(Color[0], old, typeof require, shape.stack.match(/main.ts:\\d+:\\d+/)[0]);
       import("./src/" + "late").then((late) => console.log(late.default));`,
-    "old.cjs": "exports.a = 1;",
-    "src/late.ts": "export default 5;",
-    "src/parts/index.ts": 'export { Color, Shape } from "./color.js";',
-    "src/parts/color.ts": "export const enum Color { Red }\nexport interface Shape {}",
-  });
-  expect(text).toBe(`Red { a: 1 } ${require} main.ts:4:28\n5\n`);
-});
+      "old.cjs": "exports.a = 1;",
+      "src/late.ts": "export default 5;",
+      "src/parts/index.ts": 'export { Color, Shape } from "./color.js";',
+      "src/parts/color.ts": "export const enum Color { Red }\nexport interface Shape {}",
+    });
+    expect(text).toBe(`Red { a: 1 } ${require} main.ts:4:28\n5\n`);
+  },
+);
 
-test("import = and export = are CommonJS, and a top-level await makes ES modules of its importers", async () => {
+test("import = and export = compile to CommonJS, and importers of top-level await become ES modules", async () => {
   const text = await run({
     "main.ts": 'import { a } from "./a"; import b from "./b"; console.log(a, b);',
     "a.ts": "export const a = await 1;",
@@ -37,7 +40,7 @@ test("import = and export = are CommonJS, and a top-level await makes ES modules
   expect(text).toBe("1 b.ts\n");
 });
 
-test("decorator metadata follows types into other files, and imports load where they stand, as with tsc", async () => {
+test("decorator metadata resolves imported types, and imports load in source order, as with tsc", async () => {
   const text = await run({
     "tsconfig.json":
       '{ "compilerOptions": { "experimentalDecorators": true, "emitDecoratorMetadata": true } }',
@@ -72,7 +75,7 @@ test.each(["import", "require"])(
   },
 );
 
-test("standard decorators are refused by name", async () => {
+test("standard decorators are rejected as unsupported, with their location", async () => {
   await expect(run({ "main.ts": "\n@sealed class A {}" })).rejects.toThrow(
     "main.ts:2:1: standard decorators are not supported",
   );

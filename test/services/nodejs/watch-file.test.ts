@@ -19,7 +19,7 @@ async function watch(text: string) {
   return { changes, isRunning, eventCount: machines.kernel.eventCount };
 }
 
-test("a file that stays as it is costs no events, and its watcher keeps the program running", async () => {
+test("fs.watchFile on an unchanged file schedules no polling events, but keeps the program alive", async () => {
   const { changes, isRunning, eventCount } = await watch(`at(500, () => fs.writeFileSync("other", "1"))`);
   expect({ changes, isRunning }).toEqual({ changes: [], isRunning: true });
   expect(eventCount).toBeLessThan(10);

@@ -8,7 +8,7 @@ async function start(WORK: string) {
   return machines;
 }
 
-test("a thread runs in virtual time, and dies with its process", async () => {
+test("a worker thread runs in virtual time, and stops when its process is killed", async () => {
   const { kernel, world, written } = await start("setInterval(console.log, 1000)");
   world.crash("n1", { keepsKernel: true });
   await kernel.run(5_000_000);
@@ -18,7 +18,7 @@ test("a thread runs in virtual time, and dies with its process", async () => {
 test.each([
   "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)",
   "for (const cells = new Int32Array(new SharedArrayBuffer(4)); ; ) Atomics.wait(cells, 0, 0, 0.001)",
-])("%s ends the program by name, though the parent listens for errors", async (work) => {
+])("%s in a worker ends the program as unsupported, despite an error listener", async (work) => {
   const { endings } = await start(work);
   expect(String(endings[0]?.error)).toMatch(/Atomics\.wait .* cannot be simulated/);
 });

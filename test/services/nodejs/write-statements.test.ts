@@ -25,7 +25,7 @@ test.each([
   "await writeFile(path, text)",
   "fs.writeFileSync(path, text)",
   "const drop = (id) => knex('notes').where({ id }).del()",
-])("a write: %s", (body) => {
+])("the statement %s is detected as a write", (body) => {
   expect(unreachedIn(body)).toEqual(["app.js:2"]);
 });
 
@@ -39,11 +39,11 @@ test.each([
   "return response.set('etag', tag).json(note)",
   "await redis.get(key)",
   "fs.readFileSync(path)",
-])("no write: %s", (body) => {
+])("the statement %s is not detected as a write", (body) => {
   expect(unreachedIn(body)).toEqual([]);
 });
 
-test("only the innermost statements are named, and only those that have not run", () => {
+test("only the innermost write statements that never ran are reported as unreached", () => {
   const body = [
     "await order.save();",
     "if (isRefund) {",

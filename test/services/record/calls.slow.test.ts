@@ -32,7 +32,7 @@ await (await once(request.end(Buffer.from('"amount":3}')), "response"))[0].toArr
 if ((await (await fetch("http://127.0.0.1:" + port + "/large")).text()).length !== 2e6) process.exit(1);
 server.close().closeAllConnections();`;
 
-test("calls of a real process are seen, and their stand-in answers in the simulator", async () => {
+test("a real process's outgoing calls are recorded, and a stub built from them responds in simulation", async () => {
   const { stdout } = await promisify(execFile)(process.execPath, ["--input-type=module", "-e", CLIENT]);
   const calls = stdout
     .trim()

@@ -4,7 +4,7 @@ import { withMoreCalls, withMoreRequests } from "../../../sim/services/record/ad
 import { requestOf } from "../../../sim/services/record/served.ts";
 import { withoutTls } from "../../../sim/services/record/stores/without-tls.ts";
 
-test("an edited file of requests keeps its text, and gets only the requests that it has never had", () => {
+test("re-recording keeps an edited request file's text, and appends only requests never seen before", () => {
   const own = `# Ours
 requests:
   - name: create
@@ -35,7 +35,7 @@ requests:
   expect(withMoreRequests({ own: text, last: next, next }).text).toBe(text);
 });
 
-test("an edited file of providers gets new calls and new hosts", () => {
+test("re-recording appends new calls and hosts to an edited providers file", () => {
   const own = "https://a.example:\n  - request: POST /pay # Ours\n    status: 402\n";
   const next =
     "https://a.example:\n  - request: POST /pay\n  - request: POST /refund\n    values: v1\nhttps://b.example:\n  - request: GET /\n";
@@ -46,7 +46,7 @@ test("an edited file of providers gets new calls and new hosts", () => {
   expect(added.get("v1")).toBe("v1");
 });
 
-test("an upload keeps its fields, and not its content", () => {
+test("a recorded multipart upload keeps its form fields but drops the file content", () => {
   const part = (head: string, value: string) =>
     `--b\r\nContent-Disposition: form-data; ${head}\r\n\r\n${value}\r\n`;
   const form = (content: string) =>
@@ -91,7 +91,7 @@ test.each([
     },
   ],
 ])(
-  "a store is shown, and copied only with consent and below the limit: %j, %s",
+  "a database is copied only with consent and below the size limit: flags %j, confirmed %s",
   async (flags, answer, size, expected) => {
     const shown: string[] = [];
     const say = (lines: readonly string[]) => void shown.push(...lines);
@@ -104,7 +104,7 @@ test.each([
 test.each([
   ["mail*", "in 2 tables, without the rows of mails"],
   ["mials", "in 2 tables, of which --without names none"],
-])("the user sees what --without %s has left out", async (name, expected) => {
+])("the size summary says which tables --without %s excluded", async (name, expected) => {
   const shown: string[] = [];
   const say = (lines: readonly string[]) => void shown.push(...lines);
   const user = createUser({ yes: true, without: [name] }, { say, confirm: async () => false });
@@ -122,6 +122,6 @@ test.each([
   ["rediss://:b@queue/2", "redis://:b@queue/2"],
   ["postgres://db/x?sslmode=prefer", "postgres://db/x?sslmode=prefer"],
   ["https://example.com/?ssl=true", "https://example.com/?ssl=true"],
-])("the simulator's program gets %s as %s", (given, expected) => {
+])("withoutTls rewrites %s as %s", (given, expected) => {
   expect(withoutTls(given)).toBe(expected);
 });

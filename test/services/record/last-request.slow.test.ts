@@ -54,7 +54,7 @@ test.for(Object.entries(HANDLERS))(
   },
 );
 
-test("record keeps requests that were answered before their body was read", async () => {
+test("record keeps requests whose response was sent before their body was read", async () => {
   const { session, exited, port } = await startRecorded(`
     const server = require("node:http").createServer((request, response) => {
       request.on("data", () => {}).read();

@@ -51,7 +51,7 @@ function programsOf(processes: readonly (readonly Event[])[], shell = {}) {
 const entriesOf = (processes: readonly (readonly Event[])[]) =>
   programsOf(processes).map(({ entry }) => entry);
 
-test("the programs are the server that stores, its workers and the servers that it calls", () => {
+test("record selects the server that uses a database, its workers and the servers that it calls", () => {
   expect(
     entriesOf([
       [],
@@ -72,7 +72,7 @@ test("the programs are the server that stores, its workers and the servers that 
   ).toEqual(["./api.js", "./worker.js", "./pdf.js"]);
 });
 
-test("without a store, the server behind a proxy is the one that clients call", () => {
+test("without a database, record selects the server behind the proxy", () => {
   const proxy = [
     launch("vite.js"),
     listen(5173),
@@ -85,19 +85,19 @@ test("without a store, the server behind a proxy is the one that clients call", 
   ]);
 });
 
-test("nothing is a program before a request was served", () => {
+test("record selects no program if no request was served", () => {
   expect(entriesOf([[launch("api.js"), db, listen(3000)]])).toEqual([]);
 });
 
 test.each([
   ["primary.js", "./primary.js"],
   ["node_modules/pm2/lib/Daemon.js", "./child.js"],
-])("the workers of the cluster of %s run as %s", (primary, entry) => {
+])("cluster workers forked by %s are recorded with the entry point %s", (primary, entry) => {
   const worker = [launch("child.js", { isClusterWorker: true }), db, listen(80), served(80, "POST", "/a")];
   expect(entriesOf([[launch(primary)], worker, worker])).toEqual([entry]);
 });
 
-test("one file is several programs if it runs with other variables or on another port", () => {
+test("one file run with different variables or ports is recorded as several programs", () => {
   const role = (value: string): Event => ({ type: "variable", name: "ROLE", value });
   const programs = programsOf([
     [launch("main.js"), role("worker"), db],
@@ -113,7 +113,7 @@ test("one file is several programs if it runs with other variables or on another
   ]);
 });
 
-test("a program keeps its own preloads, and none of the recorder, a watcher or TypeScript", () => {
+test("a recorded program keeps its own preloads, but not those of the recorder, watchers or TypeScript", () => {
   const [program] = programsOf([
     [
       launch("api.ts --port 80", {
@@ -140,7 +140,7 @@ test("a program keeps its own preloads, and none of the recorder, a watcher or T
   });
 });
 
-test("a program keeps the variables that its command has set, or that its code or configuration names", () => {
+test("a recorded program keeps the variables set by its command or named in its code or configuration", () => {
   const root = projectOf({
     "dist/main.js":
       'const { LEDGER } = process.env; load("APP_"); ["billing"].map((name) => env[name.toUpperCase() + "_URL"]);',
@@ -170,7 +170,7 @@ test("a program keeps the variables that its command has set, or that its code o
   });
 });
 
-test("next dev becomes next start", () => {
+test("a recorded next dev is simulated as next start", () => {
   const variable = (name: string): Event => ({ type: "variable", name, value: "1" });
   const server = launch("node_modules/next/dist/server/lib/start-server.js");
   const [program] = programsOf([
@@ -183,7 +183,7 @@ test("next dev becomes next start", () => {
   ]);
 });
 
-test("what next dev does as a compiler is no part of the service", () => {
+test("the files and calls of next dev's compiler are left out of the recording", () => {
   const seen = new Processes();
   const { exchange } = served(0, "POST", "/") as Event & { type: "served" };
   const events: Event[] = [
@@ -218,14 +218,14 @@ test.each([
   ["Europe/London", 0, { TZ: "Europe/London" }],
   ["Asia/Kolkata", 330, { TZ: "Asia/Kolkata" }],
   [undefined, 540, { TZ: "Etc/GMT-9" }],
-])("a program keeps the time zone %s of its computer", (timeZone, offsetMinutes, variables) => {
+])("a recorded program keeps the host's time zone %s", (timeZone, offsetMinutes, variables) => {
   const runtime = { ...RUNTIME, timeZone, offsetMinutes };
   expect(programsOf([[launch("api.js", { runtime }), served(80, "GET", "/")]])[0]?.variables).toEqual(
     variables,
   );
 });
 
-test("a program keeps the flags that the simulator applies, and other differences are reported without values", () => {
+test("a recorded program keeps supported Node flags, and other flags are reported without their values", () => {
   const execArgv = ["--unhandled-rejections", "warn", "--env-file=.env", "--tls-keylog=/home/me/keys"];
   const event = launch("api.js", { execArgv, runtime: { ...RUNTIME, version: "99.1.0", locale: "de-DE" } });
   expect(programsOf([[event, served(80, "GET", "/")]])[0]?.nodeOptions).toBe("--unhandled-rejections=warn");

@@ -119,68 +119,71 @@ function payment(
   ];
 }
 
-describe.each([true, false])("a payment, with the private values: %s", (hasValues) => {
-  const calls = [
-    ...payment("ord_7Hq2Lp9Xa4", 1999, "R-20261"),
-    ...payment("ord_3Kd8Mn1Vb6", 450, "R-20262", ["CREATED", "CREATED"]),
-  ];
-  const order = (amount: string, reference: string) =>
-    new URLSearchParams({ amount, "order[reference]": reference });
-
-  test("completes, and each order has its own id, amount and progress", () => {
-    const { ask } = standIn(calls, hasValues);
-    const [a, b] = [
-      ask("POST /v1/orders", order("700", "A 1")).json,
-      ask("POST /v1/orders", order("12", "B")).json,
+describe.each([true, false])(
+  "a stub built from a recorded payment (private values available: %s)",
+  (hasValues) => {
+    const calls = [
+      ...payment("ord_7Hq2Lp9Xa4", 1999, "R-20261"),
+      ...payment("ord_3Kd8Mn1Vb6", 450, "R-20262", ["CREATED", "CREATED"]),
     ];
-    expect(a).toMatchObject({
-      amount: 700,
-      reference: "A 1",
-      status: "CREATED",
-      created: RUN_MS / 1000,
-      account: b.account,
+    const order = (amount: string, reference: string) =>
+      new URLSearchParams({ amount, "order[reference]": reference });
+
+    test("completes payments, with a separate id, amount and status for each order", () => {
+      const { ask } = standIn(calls, hasValues);
+      const [a, b] = [
+        ask("POST /v1/orders", order("700", "A 1")).json,
+        ask("POST /v1/orders", order("12", "B")).json,
+      ];
+      expect(a).toMatchObject({
+        amount: 700,
+        reference: "A 1",
+        status: "CREATED",
+        created: RUN_MS / 1000,
+        account: b.account,
+      });
+      expect(a.id).toMatch(/^ord_\w{10}$/);
+      expect(a.id).not.toBe(b.id);
+      expect(a.url).toMatch(new RegExp(`^https://.*/checkout\\?order=${a.id}$`));
+      expect([a, a, b, a].map(({ id }) => ask(`GET /v1/orders/${id}`).json.status)).toEqual([
+        "CREATED",
+        "APPROVED",
+        "CREATED",
+        "APPROVED",
+      ]);
+      const captured = ask(`POST /v1/orders/${a.id}/capture`).json;
+      expect(captured).toMatchObject({ ...a, status: "COMPLETED", captures: [{ amount: 700 }] });
+      expect(ask(`GET /v1/orders/${a.id}`).json).toEqual(captured);
+      expect(ask(`GET /v1/orders/${b.id}`).json).toEqual({ ...b, status: "APPROVED" });
+      expect(ask(`POST /v1/orders/${a.id}/capture`).status).toBe(422);
+      expect(ask(`POST /v1/orders/${b.id}/capture`).json.captures[0].id).not.toBe(captured.captures[0].id);
     });
-    expect(a.id).toMatch(/^ord_\w{10}$/);
-    expect(a.id).not.toBe(b.id);
-    expect(a.url).toMatch(new RegExp(`^https://.*/checkout\\?order=${a.id}$`));
-    expect([a, a, b, a].map(({ id }) => ask(`GET /v1/orders/${id}`).json.status)).toEqual([
-      "CREATED",
-      "APPROVED",
-      "CREATED",
-      "APPROVED",
-    ]);
-    const captured = ask(`POST /v1/orders/${a.id}/capture`).json;
-    expect(captured).toMatchObject({ ...a, status: "COMPLETED", captures: [{ amount: 700 }] });
-    expect(ask(`GET /v1/orders/${a.id}`).json).toEqual(captured);
-    expect(ask(`GET /v1/orders/${b.id}`).json).toEqual({ ...b, status: "APPROVED" });
-    expect(ask(`POST /v1/orders/${a.id}/capture`).status).toBe(422);
-    expect(ask(`POST /v1/orders/${b.id}/capture`).json.captures[0].id).not.toBe(captured.captures[0].id);
-  });
 
-  test("nothing fits another route, an id that it never made, or one that was undone", () => {
-    const { ask, provider } = standIn(calls, hasValues);
-    const restore = provider.save();
-    const { id } = ask("POST /v1/orders", order("5", "A")).json;
-    restore();
-    const lines = [
-      "POST /v1/refunds",
-      "DELETE /v1/orders",
-      "GET /v1/orders/ord_7Hq2Lp9Xa4",
-      `GET /v1/orders/${id}`,
-    ];
-    expect(lines.map((line) => ask(line).status)).toEqual([0, 0, 0, 0]);
-  });
+    test("has no response for an unrecorded route, an id it never issued, or an undone order", () => {
+      const { ask, provider } = standIn(calls, hasValues);
+      const restore = provider.save();
+      const { id } = ask("POST /v1/orders", order("5", "A")).json;
+      restore();
+      const lines = [
+        "POST /v1/refunds",
+        "DELETE /v1/orders",
+        "GET /v1/orders/ord_7Hq2Lp9Xa4",
+        `GET /v1/orders/${id}`,
+      ];
+      expect(lines.map((line) => ask(line).status)).toEqual([0, 0, 0, 0]);
+    });
 
-  test("a repeated idempotency key gets the first answer", () => {
-    const { ask } = standIn(calls, hasValues);
-    const ids = ["k1", "k2", "k1"].map(
-      (key) => ask("POST /v1/orders", order("5", "A"), { "idempotency-key": key }).json.id,
-    );
-    expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0]);
-  });
-});
+    test("returns the first response for a repeated idempotency key", () => {
+      const { ask } = standIn(calls, hasValues);
+      const ids = ["k1", "k2", "k1"].map(
+        (key) => ask("POST /v1/orders", order("5", "A"), { "idempotency-key": key }).json.id,
+      );
+      expect(ids.map((id) => ids.indexOf(id))).toEqual([0, 1, 0]);
+    });
+  },
+);
 
-test("an id that a client has brought is echoed, and a failure that passed is forgotten", () => {
+test("a recorded stub echoes client-supplied ids, and does not replay a transient 503", () => {
   const order = { id: "5O190127TN364715T", amount: "42.50", payer: { id: "QYR5Z8XDVJNXQ" } };
   const { ask } = standIn([
     call(`GET /v1/orders/${order.id}`, undefined, { ...order, status: "APPROVED" }),
@@ -193,7 +196,7 @@ test("an id that a client has brought is echoed, and a failure that passed is fo
   expect(ask("POST /v1/orders/AAA111/capture", {}).json).toEqual({ ...a, status: "COMPLETED" });
 });
 
-test("counted ids, ids in redirects, and references in a body lead to their objects", () => {
+test("a recorded stub resolves sequential ids, ids in redirects and ids in request bodies", () => {
   const { ask } = standIn([
     call("POST /customers", { name: "Marta Nowak" }, { id: 1, name: "Marta Nowak" }),
     call("POST /orders", { customer_id: 1, amount: 300 }, undefined, {
@@ -221,7 +224,7 @@ test.each<[string, (operation: string, fields: object) => unknown]>([
   ],
   ["JSON-RPC", (method, params) => ({ jsonrpc: "2.0", id: 1, method, params })],
   ["a field of the body", (action, fields) => ({ action, ...fields })],
-])("operations on one path are told apart: %s", (_, bodyOf) => {
+])("a recorded stub distinguishes operations that share one path: %s", (_, bodyOf) => {
   const id = "9f8b7c6d5e4f3a2b";
   const { ask } = standIn([
     call("POST /rpc", bodyOf("charge", { amount: 250 }), { data: { id } }),
@@ -237,7 +240,7 @@ test.each<[string, (operation: string, fields: object) => unknown]>([
   expect(ask("POST /rpc", bodyOf("refund", { order })).status).toBe(0);
 });
 
-test("orders that share a key are kept apart, and a status shows ids of its own order", () => {
+test("a recorded stub keeps orders with the same API key separate, each with its own nested ids", () => {
   const key = "key=K8x2Lq91Zp";
   const { ask } = standIn([
     call(`POST /orders?${key}`, { amount: 250 }, { id: "7Hq2Lp9Xa4" }),
@@ -249,7 +252,7 @@ test("orders that share a key are kept apart, and a status shows ids of its own 
   expect(a.payer.id).not.toBe(b.payer.id);
 });
 
-test("undoing a creation makes the stand-in forget it", () => {
+test("a recorded stub forgets an order whose creation is undone", () => {
   const { ask, provider } = standIn(payment("ord_7Hq2Lp9Xa4", 1999, "R-20261"));
   const access: RouteAccess = { kind: "http", state: undefined, watch: null, recorded: provider };
   const store = openRoutes(access);
@@ -269,7 +272,7 @@ test("undoing a creation makes the stand-in forget it", () => {
   expect(ask(`GET /v1/orders/${id}`).status).toBe(0);
 });
 
-test("XML is linked by its elements", () => {
+test("a recorded stub copies request values into XML responses, and generates new ids", () => {
   const xmlOf = (id: string, amount: number) =>
     `<?xml version="1.0"?><result id="${id}"><total>${amount}</total></result>`;
   const { ask } = standIn([
@@ -282,7 +285,7 @@ test("XML is linked by its elements", () => {
   ]);
 });
 
-test("the file has no secret and no personal data, and the private values bring back what is not made anew", () => {
+test("the providers file has no secrets or personal data, and the private values restore the response", () => {
   const [key, token] = ["sk_live_51Hq8ZxKp2", "A21AAF3xq9Zp7Lm"];
   const answer = {
     payer: {
@@ -316,7 +319,7 @@ test("the file has no secret and no personal data, and the private values bring 
   expect(ask("POST /oauth/token", new URLSearchParams({ secret: "x" })).json.access_token).not.toBe(token);
 });
 
-test("the example of the manual works", () => {
+test("the providers file shown in backends.md creates and captures an order", () => {
   const [text = ""] =
     /# shop\.providers\.yaml[^`]*/.exec(readFileSync("docs/simulator/backends.md", "utf8")) ?? [];
   const ask = askerOf(read(text));
@@ -325,7 +328,7 @@ test("the example of the manual works", () => {
   expect(answers).toEqual([{ amount: 7, status: "approved" }, undefined, { amount: 7, status: "completed" }]);
 });
 
-test("a hundred orders give the file of one", () => {
+test("100 recorded orders collapse into one entry in the providers file", () => {
   const many = Array.from({ length: 100 }, (_, at) =>
     payment(`ord_7Hq2Lp${1000 + at}`, 100 + at, `R-${at}`, []),
   ).flat();
@@ -341,6 +344,6 @@ test.each([
     "- request: GET /a\nhttps://other.example: []",
     /set origin to one of https:\/\/pay.example, https:\/\/other/,
   ],
-])("a mistake in the file is named: %s", (text, problem) => {
+])("an invalid providers file is rejected with the cause: %s", (text, problem) => {
   expect(() => read(`https://pay.example:\n${text}\n`)).toThrow(problem);
 });

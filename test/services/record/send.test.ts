@@ -37,7 +37,7 @@ async function send(
   return { ...report, received };
 }
 
-test("the token of an invitation does not replace the session's, and a rejected request is named", async () => {
+test("an invitation token does not replace the session token, and a rejected request is reported", async () => {
   const [session, invitation] = ["session-0123456789abcdef", "invitation-0123456789abcdef"];
   const report = await send(REQUESTS, (line, body, { headers }) => {
     const isSignedIn = headers.authorization === `Bearer ${session}`;
@@ -75,7 +75,7 @@ test.each([401, 402, 429, 500, 503])(
 test.each([
   ["POST /signup", ["POST /signup", "POST /login", "POST /notes"]],
   ["POST /login", ["POST /signup", "POST /login"]],
-])("an account's requests need its last sign-in: %s is rejected", async (rejected, expected) => {
+])("requests are sent only if the last sign-in step succeeds: %s is rejected", async (rejected, expected) => {
   const file = `signIn:
   - { request: POST /signup, json: { password: "{{user.password}}" } }
   - { request: POST /login, json: { password: "{{user.password}}" } }
@@ -96,7 +96,7 @@ test.each([
   ["GET /projects/{{list.body.0.id}}", ["GET /projects/1"]],
   ["POST /accounts/{{find.accounts.1=4}}/deposits", ["POST /accounts/4/deposits"]],
   ["POST /accounts/{{find.accounts}}/deposits", []],
-])("with a colleague's project first in the list, %s sends %j", async (request, expected) => {
+])("a request targets only data that the run created: %s sends %j", async (request, expected) => {
   const file = `requests:
   - { name: create, request: POST /projects, json: { title: "{{text}}" } }
   - { name: list, request: GET /projects }
@@ -110,7 +110,7 @@ test.each([
   expect(skipped).toHaveLength(1 - expected.length);
 });
 
-test("a private id whose recorded value is missing is not guessed", async () => {
+test("a request is skipped if the recorded value of its private id is missing", async () => {
   const file = 'requests: [{ request: POST /orders, json: { productId: "{{find.productId.1=?|number}}" } }]';
   expect(await send(file, () => ({}))).toMatchObject({
     received: [],

@@ -24,10 +24,13 @@ test.each([
     { host: "one", port: 1, authSource: "shop", replicaSet: "dev" },
   ],
   ["rediss://:b@queue/2", { protocol: "redis", isTls: true, password: "b" }],
-])("%s", (url, expected) => expect(peerOfUrl(url)).toMatchObject(expected));
+])("peerOfUrl parses the connection string %s", (url, expected) =>
+  expect(peerOfUrl(url)).toMatchObject(expected),
+);
 
-test.each(["file:./dev.db", "prisma://accelerate", "postgres://a:%@db", ""])("%j names no store", (url) =>
-  expect(peerOfUrl(url)).toBeUndefined(),
+test.each(["file:./dev.db", "prisma://accelerate", "postgres://a:%@db", ""])(
+  "peerOfUrl returns undefined for %j",
+  (url) => expect(peerOfUrl(url)).toBeUndefined(),
 );
 
 test.each([
@@ -36,7 +39,7 @@ test.each([
   ["redis://localhost/1", "redis://localhost/2", true],
   ["redis://localhost", "redis://localhost:6380", false],
   ["mongodb://a:x@localhost/shop", "mongodb://b:x@localhost/shop", false],
-])("one copy covers %s and %s: %s", (one, other, isSame) =>
+])("%s and %s share one database copy: %s", (one, other, isSame) =>
   expect(storeKey(peer(one)) === storeKey(peer(other))).toBe(isSame),
 );
 
@@ -47,16 +50,19 @@ test.each([
   ["AMQP\0\0\x09\x01", true, "unknown"],
   ["INFO {}\r\n", false, "unknown"],
   ["*1\r\n$4\r\nINFO\r\n", true, "redis"],
-])("%j begins %s", (text, isFromClient, protocol) => {
-  const [bytes, found] = [Buffer.from(text), [] as unknown[]];
-  const watch = {
-    client: inputOf(bytes),
-    server: inputOf(bytes),
-    found: (login) => void found.push(login),
-  } as Watch;
-  watchOf(bytes, isFromClient)(watch).next();
-  expect(found).toEqual([{ protocol }]);
-});
+])(
+  "the protocol is detected from the first bytes %j (sent by the client: %s)",
+  (text, isFromClient, protocol) => {
+    const [bytes, found] = [Buffer.from(text), [] as unknown[]];
+    const watch = {
+      client: inputOf(bytes),
+      server: inputOf(bytes),
+      found: (login) => void found.push(login),
+    } as Watch;
+    watchOf(bytes, isFromClient)(watch).next();
+    expect(found).toEqual([{ protocol }]);
+  },
+);
 
 test.each([
   [
@@ -67,17 +73,23 @@ test.each([
   [["redis://:secret@db"], "redis", { fallback: true, data: "0" }],
   [["mysql://db/shop"], "mysql", { database: "shop", data: "0" }],
   [["mongodb://db/shop?replicaSet=dev"], "mongodb", { replicaSet: "dev", data: "0" }],
-])("the machine for %j is the real %s()", (urls, call, options) => {
+])("the recorded connections %j become one %s() machine", (urls, call, options) => {
   const machine = storeMachineOf(urls.map((url, index) => ({ peer: peer(url), file: String(index) })));
   expect([machine.call, machine.options, machine.notes]).toEqual([call, options, []]);
 });
 
-test.each(["missing", "dump.sql", "other"])("the copy %s says to record", (name) => {
-  const file = join(folderOf({ "dump.sql": "select 1;\n", other: headLine({ kind: "mysql" }) }), "a.sim.ts");
-  expect(() => readCopies(file, "postgres", name)).toThrow(/^data: .*run `cache-sim record`/);
-});
+test.each(["missing", "dump.sql", "other"])(
+  "readCopies rejects the unusable file %s and suggests cache-sim record",
+  (name) => {
+    const file = join(
+      folderOf({ "dump.sql": "select 1;\n", other: headLine({ kind: "mysql" }) }),
+      "a.sim.ts",
+    );
+    expect(() => readCopies(file, "postgres", name)).toThrow(/^data: .*run `cache-sim record`/);
+  },
+);
 
-test("forward leads from the path of a socket to a machine", () => {
+test("the forward option maps a Unix socket path to a machine and port", () => {
   const addressing = createAddressing({ "/run/pg/.s.PGSQL.5432": "db:5432" });
   expect(addressing.connectingToPath("/run/pg/.s.PGSQL.5432")).toEqual({ host: "db", port: 5432 });
   expect(addressing.connectingToPath("/run/other")).toBeUndefined();

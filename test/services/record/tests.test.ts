@@ -12,8 +12,8 @@ import { summaryOf } from "../../../sim/services/workloads/recorded-tests/summar
 import { variedRequest } from "../../../sim/services/workloads/recorded-tests/varied-request.ts";
 import { defined } from "../../support/defined.ts";
 
-describe("states", () => {
-  test("each comes back, whichever worker has read it", () => {
+describe("StateWriter", () => {
+  test("every stored database state can be restored, whichever worker captured it", () => {
     const reading = fc.tuple(
       fc.constantFrom("one", "two"),
       fc.option(fc.array(fc.constantFrom("a", "b", "c"), { maxLength: 12 })),
@@ -35,7 +35,7 @@ describe("states", () => {
     );
   });
 
-  test("a table that grows takes room only for its new rows", () => {
+  test("a growing table stores each row only once", () => {
     const [writer, rows] = [new StateWriter(), [] as string[]];
     while (rows.push(`row ${rows.length}`) <= 300) writer.add("one", "mysql", new Map([["t", rows]]));
     expect([writer.states.rows.length, writer.states.versions.flatMap((each) => each[3]).length]).toEqual([
@@ -50,7 +50,7 @@ function requestOf(id: string, name: string, label: string, status = 200): TestR
   return { id, test: name, label, status, isRead: method === "GET", isAccepted: status < 400, ...sent };
 }
 
-describe("the search", () => {
+describe("search input from recorded tests", () => {
   const ofKind = (kind: string, hasEffects = true): Replayed => ({ kind, hasEffects });
   const all = [
     [requestOf("any", "books", "POST /seats"), ofKind("book")],
@@ -63,14 +63,14 @@ describe("the search", () => {
   const [requests, replays] = [all.map(([each]) => each), new Map(all.map(([{ id }, its]) => [id, its]))];
   const source = createSource(requests, replays);
 
-  test("takes one request of each kind, and a refusal only if it stores something", () => {
+  test("includes one request of each kind, and a rejected request only if it writes data", () => {
     expect([source.operations, source.onlyForRaces]).toEqual([
       ["list", "any", "wrong"],
       new Map([["wrong", 401]]),
     ]);
   });
 
-  test("leaves it to the survey whether a second write of a kind behaves like the first", () => {
+  test("marks a second write of the same kind as a possible repeat of the first", () => {
     expect(source.repeats).toEqual(new Map([["last", { first: "any", isRead: false }]]));
   });
 
@@ -84,7 +84,7 @@ describe("the search", () => {
     expect(defined(source.ofTests).readsAfter(input)).toMatchObject([{ input: "list" }]);
   });
 
-  test("pairs the writes of one test, also if the second was refused there", () => {
+  test("pairs the writes of one test, even if the test's second write was rejected", () => {
     const tests = defined(source.ofTests);
     expect(tests.pairs).toMatchObject([
       [
@@ -97,7 +97,7 @@ describe("the search", () => {
     expect([tests.readsAfter("last"), tests.readsAfter("any")]).toMatchObject([[{ input: "list" }], []]);
   });
 
-  test("counts what is left out, with its cause", () => {
+  test("reports the number of omitted requests, with the cause", () => {
     expect(summaryOf(requests, replays)).toMatchObject({
       workedCount: 1,
       notes: [
@@ -108,7 +108,7 @@ describe("the search", () => {
     });
   });
 
-  test("replays a test's own subject before the same route in the setup of others", () => {
+  test("prefers the request that a test is about over the same route in other tests' setup", () => {
     const setups = Array.from({ length: 100 }, (_, at) => [
       requestOf(`up${at}`, `t${at}`, "POST /users"),
       requestOf(`n${at}`, `t${at}`, "POST /notes"),
@@ -135,7 +135,7 @@ describe("served requests", () => {
       ...more,
     }) as unknown as Answered;
 
-  test("those to a mock server are not the service's", () => {
+  test("withoutMocks drops requests that a mock server handled", () => {
     const all = [
       served("app", [0, 9]),
       served("mock", [1, 2], { isBesideAnother: true }),
@@ -145,7 +145,7 @@ describe("served requests", () => {
     expect(withoutMocks(all).map(({ server }) => server)).toEqual(["app", "app"]);
   });
 
-  test("one from another process has the test that has sent it, and an id that does not depend on other tests", () => {
+  test("a request from another process is attributed to its test, with an id independent of other tests", () => {
     const sent = (
       [
         ["POST /a", "first", 0],

@@ -30,7 +30,7 @@ const recordingOf = (args: string[], copies: Recording["copies"] = []): Recordin
   notes: [],
 });
 
-test("a machine file loads in a checkout whose command lacks its secret argument", async () => {
+test("a missing secret argument gets an empty entry in the env file, and a note", async () => {
   const root = projectOf({ "server.js": "" });
   await writeFiles(root, "shop.sim.ts", recordingOf(["--password=tulip-orbit-4471"]), {});
   expect(readFileSync(join(root, "shop.sim.ts"), "utf8")).toContain("args: [secretAnswers.SHOP_ARGUMENT_1]");
@@ -40,7 +40,7 @@ test("a machine file loads in a checkout whose command lacks its secret argument
   expect(notes).toEqual([expect.stringContaining("SHOP_ARGUMENT_1")]);
 });
 
-test("the user is told of a host that may contain a key in its name", async () => {
+test("record warns about a host name that may contain a secret key", async () => {
   const copies = ["k3jx9qp2lmz8.db.example", "reports.example"].map((host) => ({
     peer: { protocol: "postgres", host, port: 5432, isTls: false } as const,
     file: "postgres.sql",
@@ -56,7 +56,7 @@ test("the user is told of a host that may contain a key in its name", async () =
   ]);
 });
 
-test("a machine file keeps its byte order mark and its Windows line ends", async () => {
+test("re-recording preserves a system file's BOM and CRLF line endings", async () => {
   const saved = (text: string): string => `\uFEFF${text.replaceAll("\n", "\r\n")}`;
   async function afterSecondRecording(save: typeof saved): Promise<string> {
     const root = projectOf({ "server.js": "" });

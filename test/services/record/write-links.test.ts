@@ -21,7 +21,7 @@ function linksBetween(written: string, learned: string, rejected?: string) {
   return learnedLinksOf(parseScript(written), new Map(templates));
 }
 
-test("learned links replace a find and a constant, and comments and recorded values stay in place", () => {
+test("withLinks replaces lookups and constants with learned references, keeping comments and values", () => {
   const text = fileWith("{{find.notes.1=?}}");
   const learned = fileWith("{{create.body.id}}", '"{{create.body.id|number}}"');
   expect(withLinks({ text, values: new Map([["move", [77, "Rent"]]]) }, linksBetween(text, learned))).toEqual(
@@ -32,10 +32,10 @@ test("learned links replace a find and a constant, and comments and recorded val
   );
 });
 
-test("a row that only substitutes for a rejected creation is not written", () => {
+test("linksBetween ignores a reference that only stands in for a rejected creation", () => {
   expect(linksBetween(fileWith("{{create.body.id}}"), fileWith("{{list.body.0.id}}"), "create")).toEqual([]);
 });
 
-test("the links of a rejected step are not written", () => {
+test("linksBetween ignores the references of a rejected request", () => {
   expect(linksBetween(fileWith("{{find.notes}}"), fileWith("{{create.body.id}}"), "move")).toEqual([]);
 });

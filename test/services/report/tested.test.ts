@@ -19,7 +19,7 @@ function rowOf(worked: string[], refused: string[], operations = OPERATIONS): Ca
   } as unknown as CampaignRow;
 }
 
-test("operations that never worked are named apart from those that were never sent", () => {
+test("the summary lists operations that never worked separately from those never sent", () => {
   const first = rowOf(["GET /a"], ["POST /b"]);
   expect(testedLines([first]).slice(0, 3)).toEqual([
     "Operations that worked: 1 of 3; no write was seen",
@@ -32,7 +32,7 @@ test("operations that never worked are named apart from those that were never se
   ]);
 });
 
-test("after a search alone, the kinds of bugs that need random faults are counted instead of listed", () => {
+test("after only a race search, the summary counts the bug kinds that need random faults", () => {
   const lastLine = (scenario: string) => testedLines([{ ...rowOf([], []), scenario }]).at(-1);
   expect(lastLine("races")).toBe(
     "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as lost writes)",
@@ -47,14 +47,14 @@ test("every write that was never sent is named, however many there are", () => {
   );
 });
 
-test("a search that was cut off in its first run says how far it has come", () => {
+test("the summary of an interrupted scale-out search says how many sequences it compared", () => {
   const scaleOut = { pairs: 2, pairsInAll: 3, orders: 2, ordersExpected: 2, ordersInAll: 3 };
   expect(testedLines([{ policy: "a.sim.ts", tally: { scaleOut } } as unknown as CampaignRow])).toEqual([
     "Scale-out: compared 2 of 3 sequences of requests on one instance and on two",
   ]);
 });
 
-test("the headline counts a write once if any search has judged it, and names the other writes", () => {
+test("the summary counts a write once across searches, and lists the writes not searched", () => {
   const writes = ["POST /a", "POST /b", "POST /c"];
   const counts = { pairs: 1, pairsInAll: 1, orders: 1, ordersExpected: 1, ordersInAll: 1, writes };
   const rows = [

@@ -31,12 +31,12 @@ function reportOf(isJudged: readonly boolean[], why?: string) {
 
 const CAVEAT = ", but 1 route could not be raced against every rival";
 
-test("an obligation is raced once all of its pairs have a verdict", () => {
+test("a write counts as raced once all of its request pairs have a verdict", () => {
   expect(reportOf([true])).toEqual(["clean", "raced 1 of 2", "", ""]);
   expect(reportOf([true, true])).toEqual(["clean", "raced 2 of 2", "", ""]);
 });
 
-test("a search with a missing rival is not clean, and names the route, the table and the reason", () => {
+test("a write with no competing request is reported as not raced, with its route, table and reason", () => {
   expect(reportOf([true, true], "a second user is rejected")).toEqual([
     "unraced",
     "raced 1 of 2",
@@ -45,7 +45,7 @@ test("a search with a missing rival is not clean, and names the route, the table
   ]);
 });
 
-test("a pair without a verdict leaves its obligation unraced", () => {
+test("a write is reported as not raced if one of its request pairs has no verdict", () => {
   expect(reportOf([true, false])).toEqual([
     "unraced",
     "raced 1 of 2",

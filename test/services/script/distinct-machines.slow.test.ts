@@ -29,7 +29,7 @@ type Identity = Record<string, string | number>;
 const identityAt = async (sim: { fetch: typeof fetch }, name: string): Promise<Identity> =>
   (await sim.fetch(`http://${name}/`)).json() as Promise<Identity>;
 
-test("machines differ in their start times and identities, which the seed draws", async () => {
+test("machines get distinct start times, MAC addresses and ids, which vary with the seed", async () => {
   const [oldest, macs] = [new Set<number>(), new Set<unknown>()];
   await simulate({ system: systemOf(), seeds: 4, report: false }, async (sim) => {
     const all = await Promise.all(sim.nodes.map((name) => identityAt(sim, name)));
@@ -49,7 +49,7 @@ test("machines differ in their start times and identities, which the seed draws"
 });
 
 test.each(["1ms", "200ms"] as const)(
-  "after a restart, the next request reaches the same machine at a latency of %s",
+  "a restarted machine keeps its identity and serves the next request, at a latency of %s",
   async (latency) => {
     await simulate(
       {

@@ -38,7 +38,9 @@ test.each<[string, Script]>([
   ["GET http://api/404 got HTTP 404", () => get(404)],
   ["GET http://api/500 got HTTP 500", () => get(500)],
   ["it returned false", async () => (await get(200)).status === 201],
-])("fails with: %s", (message, script) => expect(simulate(ONE, script)).rejects.toThrow(message));
+])("simulate rejects a script that would falsely pass, with the message: %s", (message, script) =>
+  expect(simulate(ONE, script)).rejects.toThrow(message),
+);
 
 test.each<[string, Script, string[]]>([
   ["an exit after a fault", (sim) => sim.restart("api").then(() => get("exit")), ["exited with code 1"]],
@@ -46,12 +48,12 @@ test.each<[string, Script, string[]]>([
   ["a rejected request", () => get(401), []],
   ["a missing item", () => get(200).then(() => get(404)), []],
   ["a server error after a fault", (sim) => sim.restart("api").then(() => get(503)), []],
-])("passes with the right warnings: %s", async (_, script, expected) => {
+])("simulate passes, with only the expected warnings, for %s", async (_, script, expected) => {
   const warnings: string[] = [];
   await simulate(ONE, script);
   await simulate({ ...ONE, onUnchecked: (text) => void warnings.push(text) }, script);
   expect(warnings).toEqual(expected.map((text): unknown => expect.stringContaining(text)));
 });
 
-test("a successful request in any seed is enough", () =>
+test("simulate passes if a request succeeds in at least one seed", () =>
   expect(simulate({ ...ONE, seeds: 2 }, (sim) => get(sim.seed === 1 ? 500 : 200))).resolves.toBeUndefined());

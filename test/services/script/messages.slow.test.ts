@@ -86,25 +86,28 @@ test.each([
   ["deflate", STREAM],
   ["udp", SEPARATE],
   ["http", SEPARATE],
-])("holds, delays and drops the matching message over %s", async (way, { waiting, released, dropped }) => {
-  for (const verb of ["hold", "delay"])
+])(
+  "sim.hold, sim.delay and sim.drop affect the matching message over %s",
+  async (way, { waiting, released, dropped }) => {
+    for (const verb of ["hold", "delay"])
+      await simulate(ONE, async (sim) => {
+        if (verb === "hold") sim.hold("n-1", "n-2", COMMIT);
+        else sim.delay("n-1", "n-2", 1000, { matching: "commit" });
+        await send(sim, way, "prepare", "commit", "next");
+        assert.deepEqual(await received(sim), waiting);
+        if (verb === "hold") sim.release("n-1", "n-2");
+        await sim.sleep(verb === "hold" ? 1 : 1000);
+        assert.deepEqual(await received(sim), released);
+      });
     await simulate(ONE, async (sim) => {
-      if (verb === "hold") sim.hold("n-1", "n-2", COMMIT);
-      else sim.delay("n-1", "n-2", 1000, { matching: "commit" });
+      sim.drop("n-1", "n-2", COMMIT);
       await send(sim, way, "prepare", "commit", "next");
-      assert.deepEqual(await received(sim), waiting);
-      if (verb === "hold") sim.release("n-1", "n-2");
-      await sim.sleep(verb === "hold" ? 1 : 1000);
-      assert.deepEqual(await received(sim), released);
+      assert.deepEqual(await received(sim), dropped);
     });
-  await simulate(ONE, async (sim) => {
-    sim.drop("n-1", "n-2", COMMIT);
-    await send(sim, way, "prepare", "commit", "next");
-    assert.deepEqual(await received(sim), dropped);
-  });
-});
+  },
+);
 
-test("a held message outlives its sender, and arrives before the reset", () =>
+test("a held message is delivered after its sender crashes, before the connection closes", () =>
   simulate(ONE, async (sim) => {
     const held = sim.hold("n-1", "n-2", COMMIT);
     const sent = sim.waitForMessage("n-1", "n-2", COMMIT);
@@ -119,7 +122,7 @@ test("a held message outlives its sender, and arrives before the reset", () =>
     assert.deepEqual(await received(sim), ["prepare", "commit 7", "closed"]);
   }));
 
-test("an aimed fault loses one datagram, and stop() ends an effect early", () =>
+test("a targeted fault drops one datagram, and stop() ends an isolation early", () =>
   simulate(ONE, async (sim) => {
     sim.fault({ kind: "aimed", effect: "lose", target: "n-1 sends commit" });
     await send(sim, "udp", "prepare", "commit", "commit");
@@ -131,7 +134,7 @@ test("an aimed fault loses one datagram, and stop() ends an effect early", () =>
     assert.deepEqual(await received(sim), ["prepare", "commit", "next"]);
   }));
 
-test("an aimed fault also hits a message of the cache", () =>
+test("a targeted stall also applies to messages between cache nodes", () =>
   simulate({ nodes: 3, seeds: 1, report: false }, async (sim) => {
     sim.fault({ kind: "aimed", effect: "stall", target: "any", lastsMs: 200 });
     const startMs = sim.now();
@@ -143,7 +146,7 @@ test.each<[string, Script]>([
   ["disconnect", (sim) => sim.disconnect("n-2", "n-1")],
   ["kill", (sim) => sim.kill("n-1")],
   ["signal", (sim) => sim.signal("n-1", "SIGTERM")],
-])("%s closes an idle connection", (_, act) =>
+])("sim.%s closes an idle connection", (_, act) =>
   simulate(ONE, async (sim) => {
     await send(sim, "tcp", "hello");
     act(sim);
@@ -152,7 +155,7 @@ test.each<[string, Script]>([
   }),
 );
 
-test("a program keeps the env of a restart, and handles a signal", () =>
+test("the env passed to sim.restart persists across restarts, and sim.signal reaches the handler", () =>
   simulate({ ...ONE, seeds: 2 }, async (sim) => {
     function reload(): Promise<string> {
       sim.signal("n-1", "SIGHUP");
@@ -192,7 +195,7 @@ test.each<[string, Script]>([
   ["matching: expected a regular expression", (sim) => sim.hold("n-1", "n-2", { matching: 5 as never })],
   ["expected a signal", (sim) => sim.signal("n-1", "TERM")],
   ["lastsMs", (sim) => sim.fault({ kind: "aimed", effect: "crash", target: "n sends commit" })],
-])("fails with: %s", async (pattern, begin) => {
+])("a misused fault fails the script with a message matching: %s", async (pattern, begin) => {
   const message = await failureOf(async (sim) => {
     await begin(sim);
     await send(sim, "udp", "commit");

@@ -29,7 +29,7 @@ const failureOf = (running: Promise<unknown>): Promise<SimulationFailure> =>
     (error: unknown) => error as SimulationFailure,
   );
 
-test("calls run on their own machine, and clone their arguments and results", () =>
+test("sim.program calls run on the named machine, and clone their arguments and results", () =>
   run(stores, async (sim) => {
     assert.ok(sim.now() >= 2000, "the script begins once the programs are evaluated");
     const store = sim.program<typeof Store>("n-2");
@@ -67,7 +67,7 @@ test("a call waits for a paused program, ignores partitions, and fails if the pr
     assert.equal(await store.wait(1), "done");
   }));
 
-test("a call fails if it makes the program exit, and a program that is told to shut down can run out of work", () =>
+test("a call fails if the program exits during it, or has shut down before it", () =>
   simulate({ ...QUICK, system: stores, onUnchecked() {} }, async (sim) => {
     await assert.rejects(sim.program("n-1").exit(), /n-1 stopped during the call/);
     await sim.program("n-2").shutDown();
@@ -82,7 +82,7 @@ test("an error keeps its name, code and stack, and the timeline shows the call",
   expect(error.stack).toMatch(/at .*refuse .*store\.ts:21:\d+\)\n +at .*program\.slow\.test\.ts/);
 });
 
-test("a CommonJS program of a machine file stays alive from its first call on", async () => {
+test("a CommonJS program stays alive and keeps its state between calls", async () => {
   const counter = resolve("test/fixtures/exports/counter.cjs");
   const system = fileOf(
     "counter.sim.mjs",
@@ -113,12 +113,12 @@ test.each<[string, (sim: SystemSim) => unknown, RegExp]>([
   expect(message).toMatch(expected);
 });
 
-test("a script whose only call never returns is untested", async () => {
+test("a script whose only call never returns fails because no call succeeded", async () => {
   const running = run(stores, (sim) => Promise.race([sim.program("n-1").wait(1e9), sim.sleep(1000)]));
   await expect(running).rejects.toThrow(/no call succeeded in any seed \(wait: no response\)/);
 });
 
-test("a model accepts the calls of one store, and rejects those of two that do not replicate", async () => {
+test("the register model accepts calls to one store, and rejects two stores that do not replicate", async () => {
   const system = { ...stores, model: "register" };
   const readAt = (reader: string) => async (sim: SystemSim) => {
     await sim.program("n-1").put("a", new Map([[1, 2]]));
@@ -134,7 +134,7 @@ test("a model accepts the calls of one store, and rejects those of two that do n
   await expect(run(system, (sim) => sim.program("n-1").get())).rejects.toThrow(/isKeyed: false/);
 });
 
-test("the sweep finds a partition during a call, and the printed fault and the report replay it", async () => {
+test("the fault sweep finds a failing partition during a call, and the reported fault replays it", async () => {
   const options = { ...QUICK, system: { ...hasty, model: "register" }, scenario: "partition-heal" } as const;
   async function script(sim: SystemSim): Promise<void> {
     await sim.program("n-1").put("k", 1);
@@ -148,7 +148,7 @@ test("the sweep finds a partition during a call, and the printed fault and the r
   expect(replayed.report).toMatch(/\.html$/);
 });
 
-test("the sweep crashes a program before a call, and between its effect and its response", async () => {
+test("the fault sweep crashes a program before a call, and between the call's effect and response", async () => {
   const errors = new Set<string>();
   const options = { ...QUICK, system: hasty, scenario: "crash-restart", onUnchecked() {} } as const;
   const { summary } = await simulate(options, async (sim: SystemSim) => {
@@ -169,7 +169,7 @@ test("the sweep crashes a program before a call, and between its effect and its 
   expect(summary).toBe("2 of 3 single faults");
 });
 
-test("the sweep tries a partition during a call even if a crash has already made that call fail", async () => {
+test("the fault sweep tries a partition during a call even if a crash has already made that call fail", async () => {
   const scenario: ScenarioGiven = {
     name: "both",
     story: "Crashes, partitions and pauses.",
@@ -199,7 +199,7 @@ test("the sweep tries a partition during a call even if a crash has already made
   expect(faults).toMatchObject([{ call: 'put("k", 1) on n-1', kind: "partition" }]);
 });
 
-test("the example passes under node:test, from another working directory", async () => {
+test("the peers example passes under node:test, from another working directory", async () => {
   const { code, stdout } = await execute(process.execPath, ["examples/peers/peer.test.mjs"], {
     env: { CACHE_SIM_SEEDS: "2" },
   });

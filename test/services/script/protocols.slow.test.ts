@@ -31,16 +31,19 @@ test("a held commit reaches its peer after the writer has crashed", async () => 
 test.each([
   ["bit-rot", { kind: "crash", keepsDisk: true }],
   ["power-loss", { kind: "power-loss" }],
-] as const)("a scenario with only %s stops a program, and the call says so", async (kind, expected) => {
-  const scenario: ScenarioGiven = {
-    name: "one-fault",
-    story: "Machines stop.",
-    cluster: { durability: "journal" },
-    faults: [{ kind, count: 1, lasts: "1s" }],
-  };
-  const running = simulate({ system: committers, scenario, seeds: 1, report: false }, (sim) =>
-    sim.program("n-1").get("k"),
-  );
-  await expect(running).rejects.toThrow('get("k") on n-1 failed: n-1 is down');
-  await expect(running).rejects.toMatchObject({ faults: [expected] });
-});
+] as const)(
+  "a scenario with only %s faults stops a program, and a call reports that it is down",
+  async (kind, expected) => {
+    const scenario: ScenarioGiven = {
+      name: "one-fault",
+      story: "Machines stop.",
+      cluster: { durability: "journal" },
+      faults: [{ kind, count: 1, lasts: "1s" }],
+    };
+    const running = simulate({ system: committers, scenario, seeds: 1, report: false }, (sim) =>
+      sim.program("n-1").get("k"),
+    );
+    await expect(running).rejects.toThrow('get("k") on n-1 failed: n-1 is down');
+    await expect(running).rejects.toMatchObject({ faults: [expected] });
+  },
+);

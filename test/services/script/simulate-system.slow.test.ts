@@ -68,7 +68,7 @@ const textAt = async (sim: SystemSim, path: string): Promise<string> =>
   (await sim.fetch(`http://api/${path}`)).text();
 
 describe("sim.fetch", () => {
-  test("carries bodies, headers and redirects, once the last port is open", () =>
+  test("supports bodies, headers and redirects once all ports are listening", () =>
     once(pathToFileURL(bare), async (sim) => {
       expect(sim.nodes).toEqual(["api", "idle"]);
       const body = new Uint8Array(200_000).map((_, index) => index);
@@ -88,7 +88,7 @@ describe("sim.fetch", () => {
       expect((await fetch(new Request("http://api/empty"))).body).toBeNull();
     }));
 
-  test("streams, cancels and aborts", () =>
+  test("streams a response, and supports cancel() and abort signals", () =>
     once(bare, async (sim) => {
       const reader = (await sim.fetch("http://api/events")).body?.getReader();
       expect(new TextDecoder().decode((await reader?.read())?.value as Uint8Array)).toBe("first");
@@ -147,7 +147,7 @@ test("the script has virtual time and seeded randomness, and sees no patch of a 
   expect(new Set(seen.map(String)).size).toBe(2);
 });
 
-test("a function that the script imports by name has virtual time in every turn, and is the real one afterwards", async () => {
+test("a timer function imported by name uses virtual time in the script, and is restored afterwards", async () => {
   const original = sleep;
   await once(bare, async (sim) => {
     for (let turn = 0; turn < 3; turn++) {
@@ -160,7 +160,7 @@ test("a function that the script imports by name has virtual time in every turn,
   expect(sleep).toBe(original);
 });
 
-test("a violated invariant of the file fails with a seed and a report", async () => {
+test("a violated invariant from the system file fails with the seed and an HTML report", async () => {
   const script = (sim: SystemSim) => sim.call("add").then(() => sim.crash("api"));
   const failure = (await once(counter, script, { report: `${counter}.reports` }).catch(
     (error: unknown) => error,
@@ -181,9 +181,11 @@ test.each<[string, (sim: SystemSim) => unknown]>([
   ["cannot do real I/O", () => readFileSync(bare)],
   ['did you mean "api"', (sim) => expect(sim.fetch("http://apii/")).rejects.toThrow(Error)],
   ["has no operations to call", (sim) => sim.call("fetch")],
-])("fails with: %s", (message, script) => expect(once(bare, script)).rejects.toThrow(message));
+])("simulate rejects a faulty script or service with the message: %s", (message, script) =>
+  expect(once(bare, script)).rejects.toThrow(message),
+);
 
-test("a concurrent test finds its file while programs run", async () => {
+test("a concurrent simulate call resolves its relative path while another run has changed the cwd", async () => {
   const other = systemWith('machines: { api: program("./api.mjs") }');
   const home = process.cwd();
   const first = once(bare, (sim) => textAt(sim, "add"));
@@ -192,14 +194,14 @@ test("a concurrent test finds its file while programs run", async () => {
   await Promise.all([first, once(other, async (sim) => expect(await textAt(sim, "add")).toBe("1"))]);
 });
 
-test("suggests replace for a native addon that is not built, and prints its whole path", async () => {
+test("an unbuilt native addon is reported with its full path, suggesting npm rebuild or replace", async () => {
   fileOf("addon.cjs", 'require("./build/Release/binding");');
   await expect(once(systemWith('machines: { api: program("./addon.cjs") }'), () => {})).rejects.toThrow(
     /Cannot find module '.\/build\/Release\/binding'.*\nA native addon is not built.*npm rebuild.*replace:/,
   );
 });
 
-test("names a file or a program that cannot be used", async () => {
+test("simulate reports a program that fails to start, and an invalid or missing system file", async () => {
   const broken = fileOf("broken.mjs", 'console.error("PORT is not set"); process.exit(2);');
   await expect(once(systemWith('machines: { api: program("./broken.mjs") }'), () => {})).rejects.toThrow(
     "api did not start: it ended with code 2: PORT is not set",
@@ -208,7 +210,7 @@ test("names a file or a program that cannot be used", async () => {
   await expect(once("./missing.sim.ts", () => {})).rejects.toThrow("does not exist");
 });
 
-describe.runIf(isFull)("other kinds of machine files", () => {
+describe.runIf(isFull)("simulate with recordings, cache clusters and databases", () => {
   test("a recording's final check finds the data that a crash lost", async () => {
     const club = (bug: string): string =>
       systemWith(`

@@ -56,11 +56,11 @@ test.each<[string, Script, RegExp]>([
     (sim) => Promise.allSettled(["n-1", "n-2"].map((name) => sim.program(name).stateOfLeader())),
     /stateOfLeader on n-2 worked in no seed, and threw TypeError/,
   ],
-])("%s leaves the script untested", async (_, script, expected) => {
+])("simulate rejects a script with this mistake: %s", async (_, script, expected) => {
   await expect(simulate(QUICK, script)).rejects.toThrow(expected);
 });
 
-test("a destructured function may be called in only some seeds", async () => {
+test("a destructured program function that only some seeds call causes no warning", async () => {
   async function script(sim: SystemSim): Promise<void> {
     const { send, stateOfLeader } = sim.program("n-1");
     await (sim.seed === 1 ? send("a") : stateOfLeader());
@@ -68,7 +68,7 @@ test("a destructured function may be called in only some seeds", async () => {
   expect(await warningsOf(script, { seeds: 2 })).toEqual([]);
 });
 
-test("a partition that no message meets only causes a warning", async () => {
+test("a partition that blocks no message causes a warning, not a failure", async () => {
   const script: Script = async (sim) => {
     sim.partition(["n-1"], ["n-3"]);
     await sim.program("n-1").send("a");
@@ -77,13 +77,13 @@ test("a partition that no message meets only causes a warning", async () => {
   await simulate(QUICK, script);
 });
 
-test("a release without a hold only causes a warning in a script without sim.program", async () => {
+test("sim.release without a hold causes only a warning in a script that does not use sim.program", async () => {
   const script: Script = async (sim) => sim.release("n-1", "n-2");
   expect(await warningsOf(script)).toEqual([expect.stringMatching(/found no hold/)]);
   await simulate(QUICK, script);
 });
 
-test("a lock is tested only if two calls compete for one key", async () => {
+test("the lock model rejects a script in which no two calls compete for one key", async () => {
   const options = { ...QUICK, system: { ...system, model: "lock" } };
   const ownersAsKeys: Script = async (sim) => {
     for (const method of ["acquire", "release", "acquire"]) {
@@ -97,7 +97,7 @@ test("a lock is tested only if two calls compete for one key", async () => {
   });
 });
 
-test("a register is untested if no key is both written and read", async () => {
+test("the register model rejects a script in which no key is both written and read", async () => {
   const machines = { n: program("../../fixtures/exports/store.ts") };
   const running = simulate({ ...QUICK, system: { machines, model: "register" } }, async (sim) => {
     await sim.program("n").put("a", 1);
@@ -106,13 +106,13 @@ test("a register is untested if no key is both written and read", async () => {
   await expect(running).rejects.toThrow(/no two calls wrote and read the same key/);
 });
 
-test("the sweep says why a partition cannot delay a call that waits for no message", async () => {
+test("the fault sweep says why a partition cannot delay a call that waits for no message", async () => {
   const options = { ...QUICK, scenario: "partition-heal", onUnchecked() {} } as const;
   const { untried } = await simulate(options, (sim: SystemSim) => sim.program("n-1").stateOfLeader());
   expect(untried.find(({ outcome }) => outcome === "is late")?.reason).toMatch(/waits for no message/);
 });
 
-test("writes that wait behind a hold or for a paused reader arrive as one chunk", async () => {
+test("TCP writes queued behind sim.hold or a paused reader arrive as one chunk", async () => {
   const warnings = await warningsOf(async (sim) => {
     async function send(...texts: string[]): Promise<void> {
       for (const text of texts)
@@ -138,7 +138,7 @@ test("writes that wait behind a hold or for a paused reader arrive as one chunk"
   expect(warnings).toEqual([]);
 });
 
-test("the timeline shows a hold under that name", async () => {
+test('a failure\'s timeline shows sim.hold as "hold from n-1 to n-2"', async () => {
   const running = simulate(QUICK, async (sim) => {
     sim.hold("n-1", "n-2");
     await sim.sleep(1);

@@ -30,7 +30,7 @@ async function chargesOnce(sim: SystemSim): Promise<void> {
 
 const QUICK = { scenario: "crash-restart", seeds: 1, report: false, onUnchecked() {} } as const;
 
-test("the sweep loses the response to a program's own call, and the printed fault repeats the failure", async () => {
+test("the fault sweep drops the response to a program's outgoing call, and the reported fault replays", async () => {
   const options = { ...QUICK, system: systemWith("lossy", "{ lost: 0.001 }") };
   const { faults } = (await simulate(options, chargesOnce).catch(
     (error: unknown) => error,
@@ -43,7 +43,7 @@ test("the sweep loses the response to a program's own call, and the printed faul
   });
 });
 
-test("a provider without trouble gets no faults, and the coverage names the program's line", async () => {
+test("a mock service with trouble: {} gets no faults, and the untried faults name their source lines", async () => {
   const { summary, untried } = await simulate(
     { ...QUICK, system: systemWith("reliable", "{}") },
     chargesOnce,
@@ -56,7 +56,7 @@ test("a provider without trouble gets no faults, and the coverage names the prog
   ]);
 });
 
-test("the coverage names the program's line for a retry that happens only after a fault", async () => {
+test("an untried fault names the source line of a retry that happens only after another fault", async () => {
   const { untried } = await simulate({ ...QUICK, system: systemWith("retried", "{ lost: 0.001 }") }, (sim) =>
     sim.fetch("http://shop/buy", { method: "POST" }).catch(() => {}),
   );

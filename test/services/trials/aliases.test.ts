@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import { aliasesBetween, renamed } from "../../../sim/services/trials/aliases.ts";
 
-test("generated values get their first names back, and texts of rows in another order stay", () => {
+test("aliasesBetween maps generated ids to their earlier values, but not the text of reordered rows", () => {
   const first = [{ id: "a1b2c3d4e5" }, { environment: "development" }, { environment: "production" }];
   const now = [{ id: "f6e5d4c3b2" }, { environment: "production" }, { environment: "development" }];
   expect(renamed(["/flags/f6e5d4c3b2", "production"], aliasesBetween(now, first))).toEqual([
@@ -12,7 +12,7 @@ test("generated values get their first names back, and texts of rows in another 
 });
 
 test.each(["originalMa…", "[hidden]"])(
-  "a step that ends with %s inside a cookie hides nothing in the next",
+  "a report line that ends with %s inside a cookie does not cause redaction in the next line",
   (end) => {
     const next = `  B  update "feature_strategies" set "archived_at" = null where "name" = 'flag-one'`;
     const steps = [String.raw`  A  select sess from sessions → {"sess":"{\"cookie\":{\"${end}`, next];
@@ -36,11 +36,11 @@ test.each<[unknown, unknown, [string, unknown][]]>([
       ["100002", 100_003],
     ],
   ],
-])("%j in place of %j gives the aliases %j", (now, first, expected) => {
+])("aliasesBetween(%j, %j) returns %j", (now, first, expected) => {
   expect([...aliasesBetween(now, first)]).toEqual(expected);
 });
 
-test("a number stays a number if its alias is one", () => {
+test("renamed keeps a number numeric if its replacement is numeric", () => {
   const aliases = new Map([
     ["100001", "100002"],
     ["100003", "new row"],

@@ -36,7 +36,7 @@ function machineFile(name: string, ...fields: string[]): string {
 const search = (file: string, ...flags: string[]) =>
   cli(["run", "races", "--system", file, "--workers", "1", ...flags], { cwd });
 
-test("a finding replays twice alike, and shows the lines that silence it", async () => {
+test("a race finding replays repeatably, and prints the settings that suppress it", async () => {
   const file = machineFile("visits", VISITS, FAILS);
   const found = await cli(["run", "races", "--system", file, "--workers", "1"], { cwd, hasProgress: true });
   expect(found.stderr.match(/^no-races failed: npx cache-sim replay races .* --seed 1$/gm)).toHaveLength(1);
@@ -63,18 +63,18 @@ test("a finding replays twice alike, and shows the lines that silence it", async
   expect([ignored.code, ignored.stdout.includes(LOST)]).toEqual([0, false]);
 });
 
-test("seeds beyond the last pair are no pass", async () => {
+test("a seed range beyond the last request pair exits with code 2", async () => {
   const { code, stderr } = await search(machineFile("visits", VISITS, FAILS), "--seeds", "5..9");
   expect([code, stderr]).toEqual([2, expect.stringContaining("request pair, and the last is 1")]);
 });
 
-test("a machine file that does not ask for more gets a warning", async () => {
+test('a race is only a warning unless the system file sets no-races to "fail"', async () => {
   const { code, stdout } = await search(machineFile("old", VISITS));
   expect(stdout).toContain(LOST);
   expect(code).toBe(0);
 });
 
-test("finds a limit that hand-written operations pass in a program's memory, in any shard", async () => {
+test("a sharded search finds a race on an in-memory limit through hand-written operations", async () => {
   const file = machineFile(
     "tickets",
     `operations: {
@@ -95,45 +95,48 @@ test("finds a limit that hand-written operations pass in a program's memory, in 
   expect(code).toBe(1);
 });
 
-test.runIf(isFull)("a run in two stages reports the same as a run that knows all pairs", async () => {
-  const file = machineFile(
-    "staged",
-    `operations: {
+test.runIf(isFull)(
+  "a two-stage race search gives the same report as one that starts with all request pairs",
+  async () => {
+    const file = machineFile(
+      "staged",
+      `operations: {
        list: { run: async () => (await fetch("http://api/tickets")).json() },
        buy: { run: () => fetch("http://api/tickets", { method: "POST" }) },
        visit: { run: () => fetch("http://api/visits", { method: "POST" }) },
      }`,
-    FAILS,
-  );
-  const command = ["run", "races", "--system", file, "--output", "json=staged.json"];
-  const options = { cwd, hasProgress: true, env: { CACHE_SIM_CACHE: join(cwd, "staged-entries") } };
-  const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
-  expect([early.code, early.stdout]).toEqual([
-    1,
-    expect.stringContaining("the search ended before all of its pairs"),
-  ]);
+      FAILS,
+    );
+    const command = ["run", "races", "--system", file, "--output", "json=staged.json"];
+    const options = { cwd, hasProgress: true, env: { CACHE_SIM_CACHE: join(cwd, "staged-entries") } };
+    const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
+    expect([early.code, early.stdout]).toEqual([
+      1,
+      expect.stringContaining("the search ended before all of its pairs"),
+    ]);
 
-  // The first of these commands finds only the first pairs on disk, and the second finds the whole survey.
-  const reports = [];
-  for (const workers of ["1", "2"]) {
-    const { code, stdout, stderr } = await spawnCli([...command, "--workers", workers], options);
-    expect(stdout).toMatch(/Races: tried ([2-9]) of \1 pairs/);
-    const announced = stderr.match(/^no-races failed: npx cache-sim replay races .*$/gm) ?? [];
-    expect([code, announced.length > 0, new Set(announced).size]).toEqual([1, true, announced.length]);
-    reports.push((JSON.parse(readFileSync(join(cwd, "staged.json"), "utf8")) as { rows: unknown[] }).rows);
-  }
-  expect(reports[0]).toHaveLength(1);
-  expect(reports[0]).toEqual(reports[1]);
-});
+    // The first of these commands finds only the first pairs on disk, and the second finds the whole survey.
+    const reports = [];
+    for (const workers of ["1", "2"]) {
+      const { code, stdout, stderr } = await spawnCli([...command, "--workers", workers], options);
+      expect(stdout).toMatch(/Races: tried ([2-9]) of \1 pairs/);
+      const announced = stderr.match(/^no-races failed: npx cache-sim replay races .*$/gm) ?? [];
+      expect([code, announced.length > 0, new Set(announced).size]).toEqual([1, true, announced.length]);
+      reports.push((JSON.parse(readFileSync(join(cwd, "staged.json"), "utf8")) as { rows: unknown[] }).rows);
+    }
+    expect(reports[0]).toHaveLength(1);
+    expect(reports[0]).toEqual(reports[1]);
+  },
+);
 
-test("a setup that is refused ends the search with the reason", async () => {
+test("a rejected setup request ends the race search with the reason", async () => {
   const operations = `operations: { signIn: { run() { throw new Error("HTTP 401"); } } }`;
   const { code, stderr } = await search(machineFile("locked", operations, 'races: { setup: ["signIn"] }'));
   expect(stderr).toContain("races.setup: signIn was refused: HTTP 401");
   expect(code).toBe(2);
 });
 
-test("a saved plan fails once its requests are refused", async () => {
+test('replaying a saved plan fails with "Nothing was tested" once its requests are rejected', async () => {
   const visit = (url: string): string =>
     `operations: { visit: { run: () => fetch("${url}", { method: "POST" }) } }`;
   await search(machineFile("moved", visit("http://api/visits"), FAILS), "--reports", "kept");
@@ -144,7 +147,7 @@ test("a saved plan fails once its requests are refused", async () => {
   expect(code).toBe(1);
 });
 
-test("a misspelt field is refused", async () => {
+test("a misspelt field in the system file is rejected with a suggestion", async () => {
   const { code, stderr } = await search(machineFile("slip", VISITS, 'check: { "no-races": "fail" }'));
   expect(stderr).toContain('system.check: unknown field; did you mean "checks"?');
   expect(code).toBe(2);

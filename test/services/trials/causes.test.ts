@@ -21,7 +21,7 @@ async function causesOf(routes: Routes, accept: string[] = []) {
 
 const seeded: Routes = { [SETUP]: ({ write }) => write({ a: { id: 1, m: 5, n: 5 } }) };
 
-test("routes that lose the same column have one cause", async () => {
+test("two routes that lose updates to the same column are reported as one cause", async () => {
   expect(await causesOf({ ...seeded, "POST /a": increment("n"), "POST /b": increment("n") })).toEqual([
     "lost-update: a.n",
   ]);
@@ -33,11 +33,11 @@ test.each([
   [["lost-update: a.n,a.m"], []],
   [["lost-update: a.m", "lost-update: a.n"], []],
   [["POST /a"], []],
-])("accepting %j of a race that loses two columns leaves %j", async (accept, expected) => {
+])("with the accept list %j, a lost update of two columns is reported as %j", async (accept, expected) => {
   expect(await causesOf({ ...seeded, "POST /a": increment("m", "n") }, accept)).toEqual(expected);
 });
 
-test("accepting the damage of a kill does not accept that of a failed call", async () => {
+test("accepting a partial write after a kill does not suppress the one after a failed call", async () => {
   const routes: Routes = {
     "GET /a": listing("a", "b"),
     "POST /a": ({ write, body }) => write({ a: body }).then(() => write({ b: body })),
@@ -51,7 +51,7 @@ test("accepting the damage of a kill does not accept that of a failed call", asy
   expect(pairs.filter(({ isAccepted }) => isAccepted)).toHaveLength(1);
 });
 
-test("a suspect with an accepted cause is not listed as unconfirmed", () => {
+test("a suspected race whose cause is on the accept list is not reported as unconfirmed", () => {
   const suspected = { orderCount: 1, isSuspect: true, suspicion: "Suspected." };
   const accepted = { orderCount: 1, isSuspect: false, isAccepted: true };
   expect(warningOf({ scenario: "races" }, suspected, accepted)).toEqual({ name: "race-warning" });

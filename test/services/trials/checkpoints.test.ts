@@ -98,7 +98,7 @@ const closing =
     return row?.["state"] === "open" ? write({ [table]: { ...row, state: "closed" } }) : 409;
   };
 
-test("a request follows all earlier writes, although no link points to them", async () => {
+test("a request pair's setup includes all earlier writes, even those that it does not reference", async () => {
   const catalog = await racesOf(
     {
       deposit: creating("deposits"),
@@ -113,7 +113,7 @@ test("a request follows all earlier writes, although no link points to them", as
   expect(catalog.skipped).toEqual([]);
 });
 
-test("requests that were recorded for two resources overlap on one", async () => {
+test("requests recorded for two different orders are raced on the same order", async () => {
   const catalog = await racesOf(
     { order: creating("orders"), pay: closing("orders"), cancel: closing("orders") },
     post("order"),
@@ -162,7 +162,7 @@ function rivalsIn(catalog: TrialCatalog, route: string): string[] {
   return seeds.map((seed) => defined(pairsIn(catalog)[seed - 1]));
 }
 
-test("a second order of the same product is paid, and races the shipment and the return of the first", async () => {
+test("a second order of one product is paid so that its shipment can race the first order's requests", async () => {
   const catalog = await racesOf(SHOP, ...SHOPPING);
   expect(catalog.obligations).toMatchObject([
     { request: "ship", table: "products", why: undefined },
@@ -175,7 +175,7 @@ test("a second order of the same product is paid, and races the shipment and the
   ]);
 });
 
-test("a row without a rival is named with its route, its table and the reason", async () => {
+test("a write with no competing request is reported with its route, table and reason", async () => {
   const order: Routes[string] = async (handling) =>
     (await handling.read("orders")).length > 0 ? 409 : defined(SHOP["order"])(handling);
   const { obligations = [] } = await racesOf({ ...SHOP, order }, ...SHOPPING.slice(0, 4));
@@ -215,14 +215,17 @@ test.each([
     [],
     "a second user is rejected (403), even after repeating the recorded steps",
   ],
-])("the rivals of a claim if a second user %s", async (_, routes, rivals, why) => {
-  const steps = [SIGN_UP, post("licence"), post("parcel"), post("claim", { id: "{{parcel.body.id}}" })];
-  const catalog = await racesOf(routes, ...steps);
-  expect(catalog.obligations).toMatchObject([{ request: "claim", table: "parcels", why }]);
-  expect(rivalsIn(catalog, "claim")).toEqual(["licence, parcel: claim + claim", ...rivals]);
-});
+])(
+  "a claim is raced between users, or the reason is reported, when a second user %s",
+  async (_, routes, rivals, why) => {
+    const steps = [SIGN_UP, post("licence"), post("parcel"), post("claim", { id: "{{parcel.body.id}}" })];
+    const catalog = await racesOf(routes, ...steps);
+    expect(catalog.obligations).toMatchObject([{ request: "claim", table: "parcels", why }]);
+    expect(rivalsIn(catalog, "claim")).toEqual(["licence, parcel: claim + claim", ...rivals]);
+  },
+);
 
-test("the sender of a parcel offers it to the second courier too", async () => {
+test("the setup repeats an offer for a second courier so that two claims can race", async () => {
   const routes: Routes = {
     ...couriers(() => true),
     async van({ write, read, body }) {
@@ -255,7 +258,7 @@ test("the sender of a parcel offers it to the second courier too", async () => {
   );
 });
 
-test("a second user who is kept out is a missing rival if a later request lets users in", async () => {
+test("a locked-out second user is reported as a coverage gap only if a later request may grant access", async () => {
   const routes: Routes = {
     ...couriers(() => true),
     share: ({ write, body }) => write({ shares: { parcel: defined(body["id"]) } }),
@@ -281,22 +284,25 @@ test("a second user who is kept out is a missing rival if a later request lets u
 test.each([
   ["in one write", false, undefined],
   ["and then writes it again", true, "ship writes the same row, but no state was found in which both do"],
-])("two stages of a row exclude each other only if the first changes it %s", async (_, writesAgain, why) => {
-  const pay: Routes[string] = async (handling) => {
-    const [order] = await handling.read("orders");
-    const status = await advancing("open", "paid")(handling);
-    if (status === 200 && writesAgain)
-      await handling.write({ orders: { ...order, state: "paid", receipt: 1 } });
-    return status;
-  };
-  const catalog = await racesOf(
-    { ...SHOP, pay, ship: advancing("paid", "shipped") },
-    ...SHOPPING.slice(0, 4),
-  );
-  expect(catalog.obligations).toMatchObject([{ request: "pay", table: "orders", why }]);
-});
+])(
+  "pay and ship on one row are a coverage gap only if pay writes twice: it changes the row %s",
+  async (_, writesAgain, why) => {
+    const pay: Routes[string] = async (handling) => {
+      const [order] = await handling.read("orders");
+      const status = await advancing("open", "paid")(handling);
+      if (status === 200 && writesAgain)
+        await handling.write({ orders: { ...order, state: "paid", receipt: 1 } });
+      return status;
+    };
+    const catalog = await racesOf(
+      { ...SHOP, pay, ship: advancing("paid", "shipped") },
+      ...SHOPPING.slice(0, 4),
+    );
+    expect(catalog.obligations).toMatchObject([{ request: "pay", table: "orders", why }]);
+  },
+);
 
-test("the third row that a request changes in a table gets its rivals too", async () => {
+test("competing requests are also found for the third row that a request changes in a table", async () => {
   const routes: Routes = {
     async fill({ write }) {
       for (const id of [1, 2, 3]) await write({ bins: { id, count: 0 } });
@@ -315,13 +321,13 @@ test("the third row that a request changes in a table gets its rivals too", asyn
   expect(rivalsIn(catalog, "count")).toContain("fill, count: count + seal");
 });
 
-test("a key that expires is an obligation", async () => {
+test("a read-modify-write of an expiring key is raced against itself", async () => {
   const hit: Routes[string] = async ({ read, write }) =>
     write({ [EXPIRING]: { id: 1, count: Number((await read(EXPIRING))[0]?.["count"] ?? 0) + 1 } });
   expect(rivalsIn(await racesOf({ hit }, post("hit")), "hit")).toEqual([": hit + hit"]);
 });
 
-test("a sign-up that checks before its insert is an obligation", async () => {
+test("a sign-up that reads before it inserts is raced", async () => {
   const signup: Routes[string] = async (handling) => (
     await handling.read("users"),
     creating("users")(handling)
@@ -347,14 +353,14 @@ function generatedShop(orderCount: number): RequestSource {
   };
 }
 
-test("without a recording, the second order of a product is paid too, and its shipment loses an update", async () => {
+test("with generated requests, shipping two orders of one product reveals a lost update", async () => {
   const { catalog, findings } = await search("races", SHOP, { source: generatedShop(2) });
   expect(catalog.obligations).toMatchObject([{ request: "ship", table: "products", why: undefined }]);
   expect(rivalsIn(catalog, "ship")).toContain("pay, pay: ship + ship");
   expect(findings.map(({ cause }) => cause)).toEqual(["lost-update: products.stock"]);
 });
 
-test("without a recording, a missing second order is named", async () => {
+test("with generated requests, a second order that cannot be created is reported as a coverage gap", async () => {
   const { obligations } = await catalogOf("races", SHOP, { source: generatedShop(1) });
   expect(obligations).toMatchObject([
     { request: "ship", why: "no request for a second order was accepted and touched the same row" },
@@ -368,7 +374,7 @@ test.each([
     2,
     "no other request of the tests was accepted in its state and touched the same row",
   ],
-])("the rival of a test's booking, if a second test %s", async (_, id, why) => {
+])("a test's booking is raced, or the reason is reported, when a second test %s", async (_, id, why) => {
   const bookings = new Map([
     ["book", { id: 1 }],
     ["book2", { id }],
@@ -393,7 +399,7 @@ test.each([
   expect(obligations).toMatchObject([{ request: "book", table: "events", why }]);
 });
 
-test("a link that was equal by chance gives way to the recorded value", async () => {
+test("a reference inferred from a coincidentally equal id falls back to the recorded value", async () => {
   const catalog = await racesOf(
     {
       room: creating("rooms"),
@@ -407,7 +413,7 @@ test("a link that was equal by chance gives way to the recorded value", async ()
   expect(defined(catalog.recording).withOriginalIds).toEqual([]);
 });
 
-test("rows keep their recorded ids if a request names one without a link", async () => {
+test("rows keep their recorded ids if a request uses a hard-coded id", async () => {
   const catalog = await racesOf(
     { order: creating("orders"), pay: closing("orders", 1) },
     post("order"),
@@ -430,7 +436,7 @@ test("the replay waits for background work that the next request needs", async (
   expect(pairsIn(catalog)).toContain("upload: publish + publish");
 });
 
-test("a request is repeated with its recorded quantity until only one more fits", async () => {
+test("the setup repeats an order with its recorded quantity until only one more fits the limit", async () => {
   const order: Routes[string] = async ({ read, write, body }) => {
     const sum = [body, ...(await read("orders"))].reduce(
       (total, { quantity }) => total + Number(quantity),
@@ -468,17 +474,20 @@ test.each([
     [400, 5, 4],
     ["book0", "book1"],
   ],
-])("of bookings with %j tickets left, %j are searched in this order", async (counts, expected) => {
-  const catalog = await racesOf(
-    { event, book },
-    ...counts.map((left, at) => post(`event${at}`, { left })),
-    ...counts.map((_, at) => post(`book${at}`, { id: `{{event${at}.body.id}}` })),
-  );
-  const searched = pairsIn(catalog).flatMap((pair) => /: (book\d) \+ \1$/.exec(pair)?.[1] ?? []);
-  expect(searched.filter((name, at) => name !== searched[at - 1])).toEqual(expected);
-});
+])(
+  "for events with %j tickets left, the bookings %j are searched in that order",
+  async (counts, expected) => {
+    const catalog = await racesOf(
+      { event, book },
+      ...counts.map((left, at) => post(`event${at}`, { left })),
+      ...counts.map((_, at) => post(`book${at}`, { id: `{{event${at}.body.id}}` })),
+    );
+    const searched = pairsIn(catalog).flatMap((pair) => /: (book\d) \+ \1$/.exec(pair)?.[1] ?? []);
+    expect(searched.filter((name, at) => name !== searched[at - 1])).toEqual(expected);
+  },
+);
 
-test("a repeated write is searched if only its amount has a limit", async () => {
+test("a second write to a route is searched if it has a limit that the first lacks", async () => {
   const take: Routes[string] = async ({ read, write, body }) => {
     const row = defined((await read("events")).find(({ id }) => id === body["id"]));
     const left = Number(row["left"]) - Number(body["sum"]);
@@ -499,7 +508,7 @@ const seed: Routes[string] = async ({ write }) => {
   for (let id = 1; id <= 8; id++) await write({ rows: { id, state: "open" } });
 };
 
-test("a repeated write is searched if only its row is also changed by another route", async () => {
+test("a second write to a route is searched if another route also changes its row", async () => {
   const cancel: Routes[string] = async ({ read, write }) => {
     await read("rows");
     await write({ rows: { id: 2, state: "cancelled" } });
@@ -514,7 +523,7 @@ test("a repeated write is searched if only its row is also changed by another ro
   expect(pairsIn(catalog)).toContain("seed, payA: cancel + payB");
 });
 
-test("the read of the changed row follows a trial, although it was recorded after seven others", async () => {
+test("the reads after a race include the changed row, even if that read was recorded eighth", async () => {
   const ids = [1, 2, 3, 4, 5, 6, 7, 8];
   const shows = Object.fromEntries(ids.map((id) => [`GET show/${id}/`, listing("rows")]));
   const catalog = await racesOf(
@@ -529,7 +538,7 @@ test("the read of the changed row follows a trial, although it was recorded afte
   expect(pair.reads.join()).toContain("GET show/8/");
 });
 
-test("a frequent request does not use up the budget of a rare one", () => {
+test("chooseRepeats keeps a rare request even when a frequent one exceeds the budget", () => {
   const frequent = Array.from(
     { length: 2000 },
     (_, at) => [`a${at}`, { first: "a", isRead: false }] as const,
@@ -551,15 +560,18 @@ test("a write that works only once is searched", async () => {
 test.each([
   [[], ["a", "b", "c", "b"]],
   [["c"], ["a", "b", "c", "reboot", "a", "b"]],
-])("with %j in memory, going back two checkpoints and forward one sends %j", async (remembered, sent) => {
-  const site = scriptedSite({ a: creating("a"), b: creating("b"), c: creating("c"), [LOG_IN]: listing() });
-  const runner = await TrialRunner.open(site, 0);
-  runner.recording = { settleMs: {}, remembered, withOriginalIds: [] };
-  const all = ["a", "b", "c"].map((f) => ({ id: f, f, key: "k1", client: "setup", atMs: 0 }));
-  for (const count of [3, 1, 2]) await runner.enter(all.slice(0, count));
-  expect(site.log.filter((f) => f !== LOG_IN)).toEqual(sent);
-  expect(site.stored().map(({ table }) => table)).toEqual(["a", "b"]);
-});
+])(
+  "with in-memory state from %j, rewinding two checkpoints and advancing one sends %j",
+  async (remembered, sent) => {
+    const site = scriptedSite({ a: creating("a"), b: creating("b"), c: creating("c"), [LOG_IN]: listing() });
+    const runner = await TrialRunner.open(site, 0);
+    runner.recording = { settleMs: {}, remembered, withOriginalIds: [] };
+    const all = ["a", "b", "c"].map((f) => ({ id: f, f, key: "k1", client: "setup", atMs: 0 }));
+    for (const count of [3, 1, 2]) await runner.enter(all.slice(0, count));
+    expect(site.log.filter((f) => f !== LOG_IN)).toEqual(sent);
+    expect(site.stored().map(({ table }) => table)).toEqual(["a", "b"]);
+  },
+);
 
 /** Each response sets a new cookie. */
 function clientOf(...templates: Template[]) {
@@ -575,7 +587,7 @@ function clientOf(...templates: Template[]) {
   return { received, send };
 }
 
-test("a client gets back the cookies that it had at a checkpoint", async () => {
+test("restoring a checkpoint restores the client's cookies", async () => {
   const { received, send } = clientOf(post("rotate"));
   await send("setup#1", "rotate");
   await send("setup#2", "rotate");
@@ -584,7 +596,7 @@ test("a client gets back the cookies that it had at a checkpoint", async () => {
   expect(received.map(({ headers }) => headers.get("cookie"))).toEqual([null, "sid=1", "sid=1"]);
 });
 
-test("a client fills in the recorded value of a dropped link", async () => {
+test("a client sends the recorded value for a field whose reference was dropped", async () => {
   const { received, send } = clientOf(
     post("book", { seat: "{{room.body.id}}" }, { encoding: "json", recorded: [7] }),
   );
@@ -592,14 +604,14 @@ test("a client fills in the recorded value of a dropped link", async () => {
   expect(await defined(received[0]).json()).toEqual({ seat: 7 });
 });
 
-test("only the login of a plan without checkpoints sends a write that works only once", async () => {
+test("a one-time write is sent during login only in plans without checkpoints", async () => {
   const [earlier, current] = [clientOf(ONCE), clientOf(ONCE)];
   await earlier.send("setup#1", LOG_IN, null);
   await current.send("setup#1", LOG_IN, { inOrder: true });
   expect([earlier.received.length, current.received.length]).toEqual([1, 0]);
 });
 
-test("two orders of one product are taken back, although the pair for two shipments is listed first", async () => {
+test("two returns of one product are raced, even though the two shipments are paired first", async () => {
   expect(rivalsIn(await racesOf(SHOP, ...SHOPPING), "takeBack")).toContain(
     "product, order, pay, ship, order, pay, ship: takeBack + takeBack",
   );
@@ -629,7 +641,7 @@ function walletsOf(friendMayWithdraw: boolean): Promise<TrialCatalog> {
   return racesOf({ ...routes, join: () => Promise.resolve(409) }, ...steps);
 }
 
-test("the receiver of a transfer deposits, transfers back and withdraws", async () => {
+test("a transfer is raced against its recipient's deposit, transfer and withdrawal", async () => {
   const catalog = await walletsOf(true);
   const isOfFriend = (id: string): boolean =>
     fieldsOf(defined(catalog.operations.find((each) => each.id === id)).input)["$as"] === "friend";
@@ -642,14 +654,14 @@ test("the receiver of a transfer deposits, transfers back and withdraws", async 
   expect(defined(catalog.obligations).filter(({ why }) => why !== undefined)).toEqual([]);
 });
 
-test("a route that the receiver of a transfer may not use is named", async () => {
+test("a route that a transfer's recipient may not use is reported as a coverage gap", async () => {
   const { obligations = [] } = await walletsOf(false);
   expect(obligations.filter(({ why }) => why !== undefined)).toMatchObject([
     { request: "send", why: "withdraw from the other account was not accepted, or touched another row" },
   ]);
 });
 
-test("a client that sends a request as its receiver uses that session, and names the recorded sender", async () => {
+test("a transfer sent as the recipient uses that user's session, and targets the original sender", async () => {
   const signUps = ["user", "friend"].map((account, at) =>
     post(`signup${at}`, { email: "{{user.email}}" }, { isSignIn: true, account, encoding: "json" }),
   );
@@ -694,7 +706,7 @@ test.each([
   [true, []],
   [false, [NO_RIVAL]],
 ])(
-  "the other administrator is the rival of one who leaves, if that one may leave: %s",
+  "two administrators leaving at once are raced only if the second may leave: %s",
   async (mayLeave, unraced) => {
     const routes: Routes = {
       async team({ write }) {
@@ -711,7 +723,7 @@ test.each([
   },
 );
 
-test("a like is raced with the like in return, which the recording lacks", async () => {
+test("a like is raced with the reciprocal like, even though that was not recorded", async () => {
   const like: Routes[string] = async ({ body, find, write }) => {
     const own = body["$as"] === "friend" ? 2 : 1;
     await write({ likes: { id: own } });
@@ -721,7 +733,7 @@ test("a like is raced with the like in return, which the recording lacks", async
   expect(rivals).toEqual({ isRaced: true, unraced: [] });
 });
 
-test("a change of the password sends another password than the current one", () => {
+test("a replayed password change sends a new password that differs from the current one", () => {
   const change = post("change", { old: "{{user.password}}", new: "{{password}}" }, { isSignOut: true });
   const request = createRecordedRequests(serviceOf([change]), new Map(), false).request(
     "change",

@@ -19,7 +19,7 @@ async function vote({ read, swap }: Handling, isRacy: boolean, fields: Record<st
   }
 }
 
-describe("random values", () => {
+describe("the race search with random values", () => {
   const SEEDS = [1, 2, 3, 4, 5, 6];
   function chooser(seed: number) {
     let count = 0;
@@ -49,11 +49,11 @@ describe("random values", () => {
     return causesOf({ [SETUP]: setup, "POST /a": handler, "GET /a": listing("pages", "badges") });
   }
 
-  test.each(Object.keys(kinds))("%s is no race", async (kind) => {
+  test.each(Object.keys(kinds))("does not report %s as a race", async (kind) => {
     for (const seed of SEEDS) expect(await causesWith(kind, seed, false), `seed ${seed}`).toEqual([]);
   });
 
-  test.each(Object.keys(kinds))("a lost update is found beside %s", async (kind) => {
+  test.each(Object.keys(kinds))("still finds a lost update next to %s", async (kind) => {
     for (const seed of SEEDS.slice(0, 3))
       expect(await causesWith(kind, seed, true), `seed ${seed}`).toEqual(["lost-update: pages.votes"]);
   });
@@ -77,14 +77,17 @@ describe("random values", () => {
       };
     }
 
-    test.each(SEEDS)("is lost if it is added to a stale value (seed %i)", async (seed) => {
-      expect(await causesOf(earning(seed, (votes, amount) => votes + amount, true))).toEqual([
-        "lost-update: pages.votes",
-      ]);
-    });
+    test.each(SEEDS)(
+      "is reported as a lost update if it is added to a stale value (seed %i)",
+      async (seed) => {
+        expect(await causesOf(earning(seed, (votes, amount) => votes + amount, true))).toEqual([
+          "lost-update: pages.votes",
+        ]);
+      },
+    );
 
     test.each(SEEDS)(
-      "is no race if it is added atomically, or replaces the value (seed %i)",
+      "is not reported as a race if it is added atomically or replaces the value (seed %i)",
       async (seed) => {
         expect(await causesOf(earning(seed, (votes, amount) => votes + amount, false))).toEqual([]);
         expect(await causesOf(earning(seed, (_, amount) => amount, true))).toEqual([]);
@@ -109,7 +112,7 @@ describe("random values", () => {
   });
 });
 
-describe("calls after the response", () => {
+describe("outgoing calls made after the response", () => {
   /** Collects items for five seconds, and then sends those that `keep` leaves in one call. */
   function collect({ memory, after, post }: Handling, item: Data, keep = (items: Data[]) => items): void {
     const items = (memory.get("batch") ?? []) as Data[];
@@ -131,28 +134,28 @@ describe("calls after the response", () => {
   const trace = (handling: Handling): void => collect(handling, { span: "vote" });
   const exportName = (handling: Handling): void => collect(handling, handling.body);
 
-  test("a batch of traces is no lost write, and the output says that it is not compared", async () => {
+  test("batched trace exports are not reported as lost writes, and are noted as not compared", async () => {
     const { findings, catalog } = await search("races", voting(trace));
     expect(findings).toEqual([]);
     expect(catalog.notes.join()).toMatch(/not compared, since .* one call for several .*: POST \/out/);
   });
 
-  test("a lost update is found beside a batch of traces", async () => {
+  test("a lost update is still found in a service that batches trace exports", async () => {
     expect(await causesOf(voting(trace, true))).toEqual(["lost-update: pages.votes"]);
   });
 
-  test("a batch with the data of all requests is no race, but faults may still lose it", async () => {
+  test("a batch with every request's data is not a race, but is still checked for partial failures", async () => {
     expect(await causesOf(voting(exportName))).toEqual([]);
     expect((await catalogOf("partial-failures", voting(exportName))).ignoredTables).toEqual([]);
     expect((await catalogOf("partial-failures", voting(trace))).ignoredTables).toEqual(["POST /out"]);
   });
 
-  test("a timer that sends only the last request's data loses a write", async () => {
+  test("a timer that sends only the last request's data is reported as a lost update", async () => {
     const lossy = voting((handling) => collect(handling, handling.body, (items) => items.slice(-1)));
     expect(await causesOf(lossy)).toEqual(["lost-update: POST /out"]);
   });
 
-  test("a late call that only the first request should make is still compared", async () => {
+  test("a delayed call that should happen once is reported when two racing requests both make it", async () => {
     const routes: Routes = {
       [SETUP]: setup,
       async "POST /a"({ read, swap, after, post }) {
@@ -164,7 +167,7 @@ describe("calls after the response", () => {
     expect(await causesOf(routes)).toEqual(["repeated-effect: POST /out"]);
   });
 
-  test("a route is still compared if another operation calls it for each request", async () => {
+  test("a batched endpoint is still compared if another operation calls it once per request", async () => {
     const routes: Routes = {
       ...voting(trace),
       "POST /b": ({ after, post }) => Promise.resolve(after(5000, () => post("/out", { text: "hi" }))),

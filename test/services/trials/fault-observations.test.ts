@@ -51,14 +51,17 @@ test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?:
   ["an id, a time and a zero", false, { zId: 7, t: Date.parse(NOW), y: 0 }],
   ["an answer with a price", false, { z: 900 }, { answer: { y: 171 } }],
   ["a link for the client", false, { z: 900 }, { answer: { u: LINK }, told: { v: LINK } }],
-])("a call with %s places an order: %s", (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
-  const trial = seen([sent(path, body)], {
-    calls: [httpCall(path, { body, ...more })],
-    answers: [answer(200, told)],
-  });
-  const [row] = new Variation(() => true).outcomeOf(trial).rows;
-  expect(placesOrder(defined(row), trial)).toBe(expected);
-});
+])(
+  "placesOrder for an outgoing call with %s returns %s",
+  (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
+    const trial = seen([sent(path, body)], {
+      calls: [httpCall(path, { body, ...more })],
+      answers: [answer(200, told)],
+    });
+    const [row] = new Variation(() => true).outcomeOf(trial).rows;
+    expect(placesOrder(defined(row), trial)).toBe(expected);
+  },
+);
 
 test.each<[Data, boolean]>([
   [{ s: "zag", n: "N-9", r: "c", b: true }, true],
@@ -69,19 +72,19 @@ test.each<[Data, boolean]>([
   [{ e: "zog" }, false],
   [{ b: false }, false],
   [{ f: true }, false],
-])("the answer %j is a success: %s", (body, expected) => {
+])("isAcknowledged for the response body %j returns %s", (body, expected) => {
   const usual = ["a", "b"].map((r) => answer(200, { s: "zag", n: "N-1", r, b: true, f: false }));
   expect(isAcknowledged(answer(200, body), usual)).toBe(expected);
 });
 
-test("another status, or a redirect to another page, is no success", () => {
+test("isAcknowledged rejects an unusual status, or a redirect to a different page", () => {
   const redirect = (location: string) => answer(303, "", { output: { location } });
   expect(isAcknowledged(answer(202), [answer(201)])).toBe(false);
   expect(isAcknowledged(redirect("/z/2"), [redirect("/z/1")])).toBe(true);
   expect(isAcknowledged(redirect("/y"), [redirect("/z/1")])).toBe(false);
 });
 
-test("a key is in use if it is stored, looked up or sent on, and not because of a log or a further query", () => {
+test("an idempotency key counts as used if it is stored, queried or forwarded, but not if only logged", () => {
   const query = (summary: string) =>
     ({
       from: "api",
@@ -107,7 +110,7 @@ test("a key is in use if it is stored, looked up or sent on, and not because of 
   ]);
 });
 
-test("a key that is read by its name is in use, unless it is only logged; one that is stored with all headers is not", () => {
+test("an idempotency key counts as used if read by name, unless only logged or stored with all headers", () => {
   const all = `key-1 ${CONTROL_VALUE}`;
   const uses = (isRead: boolean, printed: string, stored = "") =>
     usesKey("key-1", { isRead, printed, seen: seen([added("z", { stored })]) }, () => false);
@@ -119,7 +122,7 @@ test("a key that is read by its name is in use, unless it is only logged; one th
   );
 });
 
-test("an event is known by its headers, its own id or its path", () => {
+test("a webhook delivery is recognized by its headers, its event id or its path", () => {
   const trial = (path: string, more = {}, status = 200) =>
     seen([], {
       calls: [httpCall(path, { from: "clients", body: { id: "e1" }, ...more })],
@@ -138,7 +141,7 @@ test("an event is known by its headers, its own id or its path", () => {
   expect(eventIdIn(planned("{{post-z-1/body/id}}"), trial("/z"))).toBeUndefined();
 });
 
-test("what only a name could tell is listed: a possible webhook, and a call without a quantity", () => {
+test("possible webhooks and outgoing calls without a quantity are identified as uncertain cases", () => {
   const posted = (more = {}, status = 200) =>
     seen([], {
       calls: [httpCall("/z", { from: "clients", body: { z: "a" }, ...more })],
@@ -157,7 +160,7 @@ test("what only a name could tell is listed: a possible webhook, and a call with
   expect([listed({ z: "a" }), listed({ z: 900 })]).toEqual([["POST /q"], []]);
 });
 
-test("advice fits the database", () => {
+test("the suggested fix is specific to the database in use", () => {
   expect(repairOf("lost", ["postgres"])).toContain("PostgreSQL");
   expect(repairOf("lost", ["mysql"])).not.toContain("PostgreSQL");
   expect(repairOf("half-done", ["redis", "mysql"])).toBe("one transaction for all writes");
@@ -168,7 +171,7 @@ test("advice fits the database", () => {
   expect(startRepairOf(["http"])).toMatch(/wait for$/);
 });
 
-test("JSON without its content type has quantities too", () => {
+test("placesOrder finds a quantity in JSON that was sent without a content type", () => {
   function orders(body: Data): boolean {
     const trial = seen([sent("/q", JSON.stringify(body))], { calls: [httpCall("/q", { body })] });
     return placesOrder(defined(new Variation(() => true).outcomeOf(trial).rows[0]), trial);
@@ -180,7 +183,7 @@ test.each([
   ["a text", (ms: number) => new Date(ms).toISOString()],
   ["seconds", (ms: number) => ms / 1000],
   ["milliseconds", (ms: number) => ms],
-])("a row is a credential if its time, in %s, lies minutes after the request", (_, timeOf) => {
+])("a row counts as a credential if its timestamp (%s) is minutes after the request", (_, timeOf) => {
   const calls = [{ ...httpCall("/q"), sentAt: { timeUs: 600e6, event: 0, order: 0 } }];
   const rowAt = (table: string, seconds: number) =>
     added(table, { t: timeOf(Date.parse(NOW) + seconds * 1000) });
@@ -193,24 +196,27 @@ test.each<[string, string, Parameters<typeof httpCall>[1], Data, boolean]>([
   ["the answer, as the id of the row", "id", {}, { t: SECRET }, false],
   ["the request and the answer", "k", { body: { t: SECRET } }, { t: SECRET }, false],
   ["no message", "k", {}, {}, false],
-])("a row with a long value that is in %s", (_, field, exchange, body, isCredential) => {
-  const calls = [httpCall("/q", { from: "clients", ...exchange })];
-  const trial = seen([added("z", { id: 1, [field]: SECRET })], { calls, answers: [answer(200, body)] });
-  expect(credentialTables(trial).has("z")).toBe(isCredential);
-});
+])(
+  "credentialTables classifies a row by where its long token appears: %s",
+  (_, field, exchange, body, isCredential) => {
+    const calls = [httpCall("/q", { from: "clients", ...exchange })];
+    const trial = seen([added("z", { id: 1, [field]: SECRET })], { calls, answers: [answer(200, body)] });
+    expect(credentialTables(trial).has("z")).toBe(isCredential);
+  },
+);
 
 test.each<[string, Data, boolean]>([
   ["/hooks", { z: "a" }, true],
   ["/hooks/test", { z: "a" }, false],
   ["/hooks", { url: "a" }, false],
   ["/hooks", {}, false],
-])("a POST to %s with %j is a delivery: %s", (path, body, expected) => {
+])("a POST to %s with %j counts as a webhook delivery: %s", (path, body, expected) => {
   expect(isRedelivered(seen([], { calls: [httpCall(path, { from: "clients", body })] }), [], false)).toBe(
     expected,
   );
 });
 
-test("a key is the client's, and is passed on only as a key", () => {
+test("only the client's idempotency key counts, and only an idempotency header forwards it", () => {
   const keyed = (key: string, from = "clients") =>
     httpCall("/z", { from, headers: { "idempotency-key": key } });
   const ping = { ...keyed("b"), request: { ...keyed("b").request, isHousekeeping: true } };
@@ -225,7 +231,7 @@ test.each([
   ["ch_71", true],
   ["word", false],
   ["own_5", false],
-])("a later call with %s refers to an answer: %s", (value, expected) => {
+])("a later call containing %s counts as referring to an earlier response: %s", (value, expected) => {
   const calls = [
     httpCall("/p", { body: { o: "own_5" }, answer: { value } }),
     httpCall("/u", { body: { value } }),
@@ -239,7 +245,7 @@ test.each([
   [{ [OTHER_ROUTE_HEADER]: "1" }, [], "POST /q to out"],
   [{ [OTHER_ROUTE_HEADER]: "1" }, ["/q"], undefined],
   [{}, [], undefined],
-])("an answer with %j to a call that writes %j lacks the route %s", (headers, writes, route) => {
+])("missingRouteIn for the response headers %j and the writes %j returns %s", (headers, writes, route) => {
   const made = httpCall("/q");
   const request = { ...made.request, access: { reads: [], writes } };
   expect(
@@ -251,7 +257,13 @@ test.each([
   ["mails", [], true],
   ["mails", ["id"], false],
   ["z", [], false],
-])("a secret that is in %s, with the key %j, is a credential: %s", (table, keyFields, expected) => {
-  const effects = [added("y", { id: 1, k: SECRET }), { ...added(table, { id: 2, text: SECRET }), keyFields }];
-  expect(credentialTables(seen(effects)).has("y")).toBe(expected);
-});
+])(
+  "a secret that also appears in %s (key fields %j) marks its table as credentials: %s",
+  (table, keyFields, expected) => {
+    const effects = [
+      added("y", { id: 1, k: SECRET }),
+      { ...added(table, { id: 2, text: SECRET }), keyFields },
+    ];
+    expect(credentialTables(seen(effects)).has("y")).toBe(expected);
+  },
+);

@@ -46,7 +46,7 @@ function faultsOf(...steps: string[]): string[] {
 
 const DURABLE = "lost-request lost-answer slow kill";
 
-test("a write gets all faults, and only the first gets SIGTERM", () => {
+test("every database write gets all fault kinds, but only the first gets SIGTERM", () => {
   expect(faultsOf("r a", "r b", "w a", "w b")).toEqual([
     "db r a #0: error lost-request",
     "db r b #0: error",
@@ -55,7 +55,7 @@ test("a write gets all faults, and only the first gets SIGTERM", () => {
   ]);
 });
 
-test("in a transaction only the commit lasts, and the last write may deadlock", () => {
+test("in a transaction, only the commit gets durable-write faults, and the last write gets a deadlock", () => {
   expect(faultsOf("begin", "w a", "w b", "commit")).toEqual([
     "db w a #0: error lost-request",
     "db w b #0: error deadlock",
@@ -69,12 +69,12 @@ test("a whole transaction in one call gets the faults of a durable write", () =>
   expect(pointsIn(() => [made(sql, { writes: ["a"] })], [ROW])).toEqual([`db ${sql}: ${DURABLE} sigterm`]);
 });
 
-test("of a loop, one read and two writes are tried", () => {
+test("in a loop, faults are injected only at the first read and the first two writes", () => {
   const names = faultsOf("r a", "w a", "r a", "w a", "r a", "w a").map((point) => point.split(":")[0]);
   expect(names).toEqual(["db r a #0", "db w a #0", "db w a #1"]);
 });
 
-test("work after the answer counts if it makes an effect, and the process may end before it", () => {
+test("calls after the response get faults only if they change data, with a kill at the response", () => {
   expect(faultsOf("w b", "answer", "r a", "w other", "w ignored", "w a").slice(1)).toEqual([
     "response #0: kill sigterm",
     `late db w a #0: error ${DURABLE}`,
@@ -88,7 +88,7 @@ test.each([
   [["w q out", "begin", "w a", "commit", "r a worker"], false],
   [["begin", "w a", "r b worker", "commit"], false],
   [["begin", "w a", "r a worker", "commit", "r a worker"], false],
-])("in %j a worker may come before the commit: %s", (steps, isEarly) => {
+])("the call sequence %j gets a slow-worker fault: %s", (steps, isEarly) => {
   expect(faultsOf(...steps).some((point) => point.includes("slow-worker"))).toBe(isEarly);
 });
 
@@ -214,7 +214,7 @@ test.each<[string, () => LiveCall[], Effect[], string[]]>([
     [AFTER_ANSWER, `out w: ${ALL}`],
   ],
   ["one without an effect there", () => [write({ ...JOB, to: "out" })], [ROW], []],
-])("the faults of %s", (_, make, effects, expected) => {
+])("the expected fault injection points are listed for %s", (_, make, effects, expected) => {
   expect(pointsIn(make, effects)).toEqual(expected);
 });
 
@@ -222,7 +222,7 @@ test.each([
   [200, "db", true],
   [202, "db", false],
   [200, "out", false],
-])("a write that a %i has not waited for, to %s, gets a slow commit: %s", (status, to, isSlow) => {
+])("a write after a %i response, to %s, gets a slow-commit fault: %s", (status, to, isSlow) => {
   const points = pointsIn(() => [write({ to })], [ROW, SENT], status, true);
   expect(points.map((point) => point.includes("slow-commit"))).toEqual([false, isSlow]);
 });
@@ -230,13 +230,13 @@ test.each([
 test.each([
   ["list", 2],
   ["bull:q:wait", 0],
-])("a late write to the key %s has %i places", (key, count) => {
+])("a write to the Redis key %s after the response yields %i fault injection points", (key, count) => {
   expect(pointsIn(() => [made("w", { protocol: "redis", writes: [key] })], [], 200, true)).toHaveLength(
     count,
   );
 });
 
-test("what writes, and to which table", () => {
+test("isWrite, writesTo, isOfJournal and isSamePoint classify calls and injection points", () => {
   const calls = [
     made("call p()", {}),
     made("select f(1)", { reads: ["a"] }),

@@ -745,12 +745,12 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
   ],
 ];
 
-test.each(CASES)("%s: %s", (_, rule, story) => {
+test.each(CASES)('judge classifies "%s" as %s', (_, rule, story) => {
   const verdict = judge(attemptOf(story));
   expect(verdict && [verdict.rule, verdict.isFailure]).toEqual(rule && [rule, rule in FAILURES]);
 });
 
-test("each rule has a case, and a section in the manual", () => {
+test("every partial-failure rule has a test case and a section in the manual", () => {
   const rules = Object.keys({ ...FAILURES, ...WARNINGS });
   expect(rules.filter((name) => !CASES.some(([, rule]) => rule === name))).toEqual([]);
   const manual = readFileSync(
@@ -763,7 +763,7 @@ test("each rule has a case, and a section in the manual", () => {
   expect(listed("Warning")).toEqual(Object.keys(WARNINGS));
 });
 
-test("a failure is only a warning if a stand-in lacks a route", () => {
+test("a lost write is only a warning if a stub lacks the called route, but a crash still fails", () => {
   const unknown = {
     ...httpCall("/q"),
     answer: { status: "404", summary: "404 there is no route" },
@@ -786,17 +786,17 @@ test.each<[string, Story]>([
   ["rest-never-comes after a kill: b", { ...halfDone, fault: "sigterm" }],
   ["rest-never-comes after a failed call: b, c.n", { ...halfDone, whole: [a, ...number(99), b] }],
   ["paid-twice after a redelivery: POST /p", { whole: [pay], left: [payTwice], ...REPEAT, critical }],
-])("a failure has the cause %s", (expected, story) => {
+])('a partial failure is given the cause "%s"', (expected, story) => {
   expect(cause(story)).toBe(expected);
 });
 
-test("warnings about one lost part have one cause", () => {
+test("warnings about the same missing effect share one cause, whichever fault produced them", () => {
   const unsent = cause({ whole: [a, mail], left: [a], ...OK });
   expect(cause({ ...halfDone, whole: [a, mail], fault: "kill" })).toBe(unsent);
   expect(cause({ whole: [a, b], left: [a], ...OK })).not.toBe(unsent);
 });
 
-test("a suspect that the run from boot does not show is listed, unless it has healed", () => {
+test("a suspected failure that a fresh run does not reproduce is listed as unconfirmed, unless it healed", () => {
   const suspected = { orderCount: 1, isSuspect: true, suspicion: "Suspected." };
   const listed = (last: object) =>
     warningOf({ scenario: "partial-failures" }, suspected, { orderCount: 1, isSuspect: false, ...last });

@@ -27,7 +27,7 @@ test.each<[string, Use]>([
   ["headers", byName],
   ["Headers.get", (request) => asFetch(request).get("Idempotency-Key")],
   ["a name beside a logger", (request) => [JSON.stringify(request.headers), byName(request)]],
-])("a header is read through %s", (_, use) => {
+])("reading the Idempotency-Key header through %s is detected", (_, use) => {
   expect([isRead(use), isRead(use, false)]).toEqual([true, false]);
 });
 
@@ -40,6 +40,6 @@ test.each<[string, Use]>([
     "a loop over Headers",
     (request) => [...asFetch(request).keys()].map(Headers.prototype.get, asFetch(request)),
   ],
-])("%s is no read", (_, use) => {
+])("%s does not count as reading the Idempotency-Key header", (_, use) => {
   expect(isRead(use)).toBe(false);
 });

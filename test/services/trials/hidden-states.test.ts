@@ -6,7 +6,7 @@ import { defined } from "../../support/defined.ts";
 import { call } from "./race-data.ts";
 import { BOOT, catalogOf, listing, type Routes, search, sourceOf, tryAll } from "./scripted-site.ts";
 
-test("an atomic write gets one trial for races, and a write without an effect gets none", async () => {
+test("the race search tries an atomic write once, and skips a write with no effect", async () => {
   const { catalog, pairs } = await search("races", {
     "POST /a": ({ write, body }) => write({ a: body }),
     "POST /b": () => Promise.resolve(200),
@@ -18,22 +18,25 @@ test("an atomic write gets one trial for races, and a write without an effect ge
 test.each([
   ["keeps its failure", true, ["stays-broken"]],
   ["tries again", false, []],
-])("a lazy initializer that %s is judged after a cold start", async (_, keepsFailure, expected) => {
-  const { rules, pairs } = await search("partial-failures", {
-    async "POST /a"({ memory, read, write, body }) {
-      if (!memory.has("ready")) {
-        if (keepsFailure) memory.set("ready", false);
-        await read("settings");
-        memory.set("ready", true);
-      }
-      return memory.get("ready") === true ? write({ a: body }) : 500;
-    },
-  });
-  expect(defined(pairs.at(-1)).faults).toMatchObject([{ fault: "cold", failed: expected.length }]);
-  expect(rules).toEqual(expected);
-});
+])(
+  "a cold-start fault fails a lazy initializer only if it stays broken: one that %s",
+  async (_, keepsFailure, expected) => {
+    const { rules, pairs } = await search("partial-failures", {
+      async "POST /a"({ memory, read, write, body }) {
+        if (!memory.has("ready")) {
+          if (keepsFailure) memory.set("ready", false);
+          await read("settings");
+          memory.set("ready", true);
+        }
+        return memory.get("ready") === true ? write({ a: body }) : 500;
+      },
+    });
+    expect(defined(pairs.at(-1)).faults).toMatchObject([{ fault: "cold", failed: expected.length }]);
+    expect(rules).toEqual(expected);
+  },
+);
 
-test("a lost write that memory hides is a failure once the programs have restarted", async () => {
+test("a lost write masked by an in-memory cache is reported after a restart", async () => {
   const routes: Routes = {
     [BOOT]: async ({ memory, read }) => void memory.set("count", (await read("b")).length),
     "GET /b": ({ memory }) => Promise.resolve({ count: memory.get("count") ?? 0 }),
@@ -53,11 +56,11 @@ test.each([
   ["truncate words", [], true],
   ["select * from purge()", ["purge"], true],
   ["select * from words", ["words"], false],
-])("whether %s is watched for effects", (kind, reads, expected) => {
+])("mayHideWrite flags SQL that is not a plain query of tables: %s", (kind, reads, expected) => {
   expect(mayHideWrite(call("A#1", kind, { reads }))).toBe(expected);
 });
 
-test("scale-out sends a dependent request before and after another instance creates its resource", async () => {
+test("the scale-out search sends a dependent request before and after its resource is created", async () => {
   const routes: Routes = { create: ({ write, body }) => write({ a: body }), "GET /a": listing("a") };
   const source: RequestSource = {
     ...sourceOf(routes),

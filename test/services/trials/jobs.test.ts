@@ -40,19 +40,19 @@ const inTwoSteps = (handling: Handling) =>
   handling.write({ a: { id: 1, s: "zug" } }).then(() => overwrite(handling));
 
 describe.each([5000, MINUTE, DAY])("a job that runs every %i ms", (periodMs) => {
-  test("overwrites a request, unless its write repeats the condition", async () => {
+  test("is reported for overwriting a request's write, unless its update is conditional", async () => {
     expect(await rulesOfJobs("races", service(periodMs, overwrite))).toEqual(["lost-update"]);
     expect(await rulesOfJobs("races", service(periodMs, guarded))).toEqual([]);
   });
 
-  test("charges twice after a kill", async () => {
+  test("is reported for charging twice after a kill", async () => {
     const routes = service(periodMs, (handling) =>
       handling.post("/x", { n: 5 }).then(() => overwrite(handling)),
     );
     expect(await rulesOfJobs("partial-failures", routes)).toEqual(["paid-twice"]);
   });
 
-  test("keeps a row claimed after a kill, unless it takes such rows too", async () => {
+  test("is reported for leaving a row claimed after a kill, unless it reclaims such rows", async () => {
     expect(await rulesOfJobs("partial-failures", service(periodMs, inTwoSteps))).toEqual([
       "acknowledged-in-part",
     ]);
@@ -60,7 +60,7 @@ describe.each([5000, MINUTE, DAY])("a job that runs every %i ms", (periodMs) => 
   });
 });
 
-test("a request overwrites what a job has done since its read", async () => {
+test("a request that overwrites a job's write is a lost update only if the job does not redo it", async () => {
   const routes: Routes = {
     ...service(MINUTE, ({ swap }) => swap("a", { id: 1 }, { t: 5 })),
     "POST /a": async ({ read, write }) => write({ a: { ...(await read("a"))[0], u: 7 } }),
@@ -75,7 +75,7 @@ test("a request overwrites what a job has done since its read", async () => {
   ]);
 });
 
-test("a job that counts its runs neither hides a kill of another, nor is blamed for it", async () => {
+test("a job that counts its runs neither masks another job's partial failure nor causes a false one", async () => {
   const beside = (routes: Routes): Routes => ({
     ...routes,
     async [BOOT](handling) {
@@ -92,7 +92,7 @@ test("a job that counts its runs neither hides a kill of another, nor is blamed 
   expect(await rulesOfJobs("partial-failures", beside(service(MINUTE, guarded)))).toEqual([]);
 });
 
-test("the machine file accepts the findings of a job by its name", async () => {
+test("the accept lists suppress a job's findings by the job's name", async () => {
   const name = "job of api on a";
   const settings = { races: { accept: [`${name} + POST /a`] }, partialFailures: { accept: [name] } };
   expect(await rulesOfJobs("races", service(MINUTE, inTwoSteps), settings)).toEqual([]);
@@ -105,7 +105,7 @@ test.each([
     "these scheduled jobs are not tested, since they were never seen to store anything: job of api on a",
   ],
   [7 * DAY, "a timer is due after more than a day, so its work is not tried"],
-])("a job that is not tried is listed: %i", async (periodMs, note) => {
+])("a note explains why a job with a period of %i ms is not tested", async (periodMs, note) => {
   expect((await catalogOf("races", service(periodMs, overwrite, []))).notes).toContain(note);
 });
 
@@ -114,7 +114,7 @@ test.each([
   [[10, 10.01, 70, 70.01], 60_000],
   [[10], null],
   [[1, 3, 7, 15], null],
-])("calls at %j s of 130 have the period %s", (seconds, periodMs) => {
+])("periodMsOf for calls at %j s within 130 s returns %s", (seconds, periodMs) => {
   expect(
     periodMsOf(
       seconds.map((each) => each * 1e6),

@@ -44,7 +44,7 @@ const OTHERS = [
   /^Two POST \/tips deadlock in the database/,
 ];
 
-test("finds one race of each kind with its line, and nothing else", async () => {
+test("the race search finds each planted kind of race with its source line, and nothing else", async () => {
   const { code, findings, warnings } = await search("racy");
   expect(findings).toEqual(
     [...SAMPLE, ...(isFull ? OTHERS : [])]
@@ -58,6 +58,6 @@ test("finds one race of each kind with its line, and nothing else", async () => 
   expect(code).toBe(1);
 });
 
-test.runIf(isFull)("passes the same service with the usual repairs", async () => {
+test.runIf(isFull)("the race search passes the fixed variant of the service", async () => {
   expect(await search("fixed")).toEqual({ code: 0, findings: [], warnings: [] });
 });

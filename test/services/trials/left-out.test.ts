@@ -32,7 +32,7 @@ const called = (table: string, body: Data): Effect => ({
   count: 1,
 });
 
-describe("logs", () => {
+describe("logsOf", () => {
   const usage = (effects: Effect[], rest: Partial<Usage> = {}): Usage => ({
     isRead: false,
     isOnlyForRaces: false,
@@ -149,7 +149,7 @@ describe("logs", () => {
       ["POST /zub grant"],
     ],
     ["another token", [usage([called("POST /token", { card: "x" })])], []],
-  ])("%s", (_, usages, expected) => {
+  ])("decides whether a table is a log to exclude from comparison: %s", (_, usages, expected) => {
     const found = logsOf(usages, (table) => table);
     expect(found.map((log) => `${log.table} ${log.reason}${log.isOnlyForRaces ? " in races" : ""}`)).toEqual(
       expected,
@@ -157,7 +157,7 @@ describe("logs", () => {
   });
 });
 
-describe("bookkeeping", () => {
+describe("bookkeeping columns (versions and timestamps)", () => {
   const sample = (from: Row, to: Row, others: Effect[] = [], isRead = false): Sample => ({
     isRead,
     input: { body: { text: "new" } },
@@ -208,9 +208,11 @@ describe("bookkeeping", () => {
       ["t.y"],
     ],
     ["Mongoose's version", [sample({ __v: 0 }, { __v: 1 })], ["t.__v"]],
-  ])("%s", (_, samples, expected) => expect(bookkeepingIn(samples)).toEqual(expected));
+  ])("bookkeepingIn finds the expected columns for %s", (_, samples, expected) =>
+    expect(bookkeepingIn(samples)).toEqual(expected),
+  );
 
-  test("a first time and a step of one need another sample", () => {
+  test("mayKeepBooks flags a first timestamp or an increment by one as needing another sample", () => {
     const samples = [
       edit,
       sample({ y: null }, { y: NOW }),
@@ -220,7 +222,7 @@ describe("bookkeeping", () => {
     expect(samples.map(mayKeepBooks)).toEqual([true, true, false, false]);
   });
 
-  test("an outcome has it neither in rows nor in reads", () => {
+  test("a bookkeeping column is removed from both the compared rows and the read responses", () => {
     const request = { id: "r", f: "r", key: "k1", client: "A", atMs: 0 };
     const read = {
       request,
@@ -246,7 +248,7 @@ describe("bookkeeping", () => {
   });
 });
 
-test("what is left out is listed with its reason, and a setting brings it back", () => {
+test("excluded tables and columns are listed with a reason, and the compare setting includes them again", () => {
   const found = {
     background: ["jobs"],
     logs: [

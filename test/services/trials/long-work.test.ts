@@ -37,21 +37,21 @@ async function lateCallsOf(routes: Routes): Promise<string[]> {
   );
 }
 
-test("each step of long work gets faults", async () => {
+test("faults are injected at each step of long-running background work", async () => {
   expect(await lateCallsOf(inSteps(45_000, 5 * MINUTE))).toEqual([
     "POST /a-1: db upsert a,stepb",
     "POST /a-1: db upsert a,stepc",
   ]);
 });
 
-test("work beyond the limit is listed", async () => {
+test("background work that exceeds the time limit gets no faults, and a note says so", async () => {
   const { notes } = await catalogOf("partial-failures", inSteps(HOUR));
   expect(notes).toContainEqual(
     expect.stringMatching(/^no faults are injected into the background work.*: POST \/a$/),
   );
 });
 
-test("long work of the setup belongs to no request", async () => {
+test("background work started by the setup is not attributed to a request", async () => {
   const routes: Routes = {
     [SETUP]: ({ after, write }) => Promise.resolve(after(45_000, () => write({ b: {} }))),
     "POST /a": ({ write }) => write({ a: {} }),
@@ -65,9 +65,12 @@ test.each([
   ["a sweep each minute, after a lease", withSweep(MINUTE, "zig"), undefined, false],
   ["a sweep every 12 hours", withSweep(12 * HOUR, "zig"), undefined, false],
   ["a sweep that is later than the machine file allows", withSweep(MINUTE, "zig"), MINUTE, true],
-])("a value that work passes through, with %s", async (_, routes, settleMs, isStuck) => {
-  const settings = { partialFailures: { ...(settleMs && { settleMs }) } };
-  const { findings, pairs } = await search("partial-failures", routes, { settings });
-  expect(pairs.filter(({ isUntested }) => isUntested)).toEqual([]);
-  expect(findings.some(({ summary }) => summary.endsWith('never ends: a.s stays "zig".'))).toBe(isStuck);
-});
+])(
+  "an intermediate status is reported as stuck unless a cleanup job resolves it in time: %s",
+  async (_, routes, settleMs, isStuck) => {
+    const settings = { partialFailures: { ...(settleMs && { settleMs }) } };
+    const { findings, pairs } = await search("partial-failures", routes, { settings });
+    expect(pairs.filter(({ isUntested }) => isUntested)).toEqual([]);
+    expect(findings.some(({ summary }) => summary.endsWith('never ends: a.s stays "zig".'))).toBe(isStuck);
+  },
+);

@@ -91,13 +91,13 @@ function textOf(order: Order): string {
 
 const twice = (one: Profile, flags = {}): string[] => ordersOf(one, one, flags).map(textOf);
 
-describe("a profile", () => {
-  test("has the tables of calls and effects, without ids, housekeeping and ignored ones", () => {
+describe("profileOf", () => {
+  test("lists the tables that a request reads and writes, without ids, pings or ignored tables", () => {
     const { reads, writes, calls } = profile(["ping", "r User:17", "w b", "w ignored"], { tables: ["c"] });
     expect([[...reads], [...writes], calls.length]).toEqual([["user:*"], ["b", "c"], 3]);
   });
 
-  test("has nothing of another request", () => {
+  test("excludes the calls, waits and writes of other requests", () => {
     const seen = observed(["w a"], { tables: ["c"], waits: ["thread"] });
     const other = { ...seen.answers[0], operation: "B#2" } as TrialResponse;
     expect(profileOf({ ...seen, answers: [...seen.answers, other] }, 1, isIgnored)).toMatchObject({
@@ -114,7 +114,7 @@ describe("a profile", () => {
     [[], { tookMs: 3 }, false],
     [[], { tables: ["a"] }, false],
     [["r a"], {}, false],
-  ])("of %j with %j is atomic: %s", (steps, seen, isAtomic) => {
+  ])("for the calls %j and the observations %j, isAtomic is %s", (steps, seen, isAtomic) => {
     expect(profile(steps, { tookMs: 2, ...seen }).isAtomic).toBe(isAtomic);
   });
 
@@ -124,13 +124,13 @@ describe("a profile", () => {
     ["w a", "r a", true],
     ["w a", "w a", true],
     ["w a", "w b", false],
-  ])("%s conflicts with %s: %s", (a, b, expected) =>
+  ])('a request with "%s" conflicts with one with "%s" (r = read, w = write): %s', (a, b, expected) =>
     expect(conflict(profile([a]), profile([b]))).toBe(expected),
   );
 });
 
-describe("orders", () => {
-  test("a request that stores something on its own machine is held at its last call too", () => {
+describe("choice of interleavings", () => {
+  test("a request that writes to its local disk is also paused at its last call", () => {
     const storing = (machine: string, table: string): Profile =>
       profileOf({ ...observed(["w charges"]), effects: [{ ...effectOn(table), machine }] }, 0, isIgnored);
     expect(twice(storing("api", "seats"))).toEqual(["0 w charges#0"]);
@@ -138,7 +138,7 @@ describe("orders", () => {
     expect(twice(storing("db", "seats"))).toEqual([]);
   });
 
-  test("the same request is held at each call but the last, and for longer than the other takes", () => {
+  test("a request raced with itself is paused at each call but the last, until the other can finish", () => {
     const one = profile(["begin", "r a", "r a", "w b", "commit"]);
     expect(twice(one)).toEqual(["0 r a#0", "0 r a#1", "0 w b#0"]);
     expect(twice(one, { isPrivate: true }).at(-1)).toBe("0 commit#0");
@@ -146,7 +146,7 @@ describe("orders", () => {
     expect(ordersOf(one, profile([], { tookMs: 100 }), {})[0]).toMatchObject({ at: { holdMs: 215 } });
   });
 
-  test("two operations are held between their conflicts, and until their commits", () => {
+  test("two different requests are paused between their conflicting calls, and before their commits", () => {
     const [a, b] = [profile(["r x", "r a", "w a", "w x"]), profile(["begin", "w a", "commit"], { f: "b" })];
     expect(ordersOf(a, b, {}).map(textOf)).toEqual(["0 r a#0", "1 w a#0"]);
     expect(ordersOf(a, profile([], { f: "b", tookMs: 1 }), { restarts: true }).map(textOf)).toEqual([
@@ -157,7 +157,7 @@ describe("orders", () => {
     ]);
   });
 
-  test("of many calls, those around the first write are chosen", () => {
+  test("a request with many calls is paused only at the calls around its first write", () => {
     const steps = [...Array<string>(12).fill("r a"), ...Array<string>(6).fill("w a")];
     expect(twice(profile(steps))).toEqual([
       ...[6, 7, 8, 9, 10, 11].map((nth) => `0 r a#${nth}`),
@@ -166,7 +166,7 @@ describe("orders", () => {
     ]);
   });
 
-  test("without calls, the other starts at offsets, and at each timer that begins later", () => {
+  test("if a request makes no calls, the second starts at fixed offsets and at each later timer", () => {
     const one = profile([], { tookMs: 40, waits: [0.5, 30.5, 30.5, 45] });
     expect(twice(one)).toEqual(["0 0 ms", "0 20 ms", "0 30.5 ms"]);
     expect(twice(profile([], { tookMs: 4 }), { isThorough: true })).toEqual(
@@ -180,13 +180,13 @@ describe("orders", () => {
     [[], { waits: ["file write"], tables: ["ignored/", "a"] }, []],
     [["w a"], { waits: ["thread"] }, []],
     [["w a"], { waits: ["thread", "file write"], tables: ["data/"] }, ["thread#0", "file write#0"]],
-  ])("%j with %j is held at %j", (steps, seen, points) => {
+  ])("a request with the calls %j and the waits %j is paused at %j", (steps, seen, points) => {
     expect(twice(profile(steps, seen)).filter((order) => !order.endsWith("ms"))).toEqual(
       points.map((point) => `0 ${point}`),
     );
   });
 
-  test("of many waits, the writes are kept", () => {
+  test("when a request has too many waits, its file write is kept as a pause point", () => {
     const orders = twice(
       profile(["w a"], {
         waits: [...Array<"file read">(30).fill("file read"), "file write"],
@@ -202,13 +202,16 @@ describe("orders", () => {
     [["begin", "w a", "commit"], 10, ["burst"]],
     [["begin", "w a", "commit"], 500, []],
     [["begin", "w queue other", "commit"], 10, ["delay w queue#0", "burst"]],
-  ])("alone, %j of %i ms gets %j", (steps, tookMs, expected) => {
-    const one = profile(steps, { tookMs });
-    expect(twice(one, { isTriedAlone: true }).slice(twice(one).length)).toEqual(expected);
-  });
+  ])(
+    "a request tried alone, with the calls %j and taking %i ms, gets the extra schedules %j",
+    (steps, tookMs, expected) => {
+      const one = profile(steps, { tookMs });
+      expect(twice(one, { isTriedAlone: true }).slice(twice(one).length)).toEqual(expected);
+    },
+  );
 });
 
-describe("pairs", () => {
+describe("choice of request pairs", () => {
   const operation = (f: string, steps: string[], rest: Partial<Surveyed> = {}): Surveyed =>
     ({
       ...profile(steps, { f, tookMs: 2 }),
@@ -254,13 +257,13 @@ describe("pairs", () => {
     (await pairsOf(...args)).map(({ requests }) => requests.join(" + "));
   const edit = operation("a", ["r t", "w t"]);
 
-  test("a write meets itself, alone too, with its reads and its time to settle", async () => {
+  test("a write is paired with itself and tried alone, with its reads and its settling time", async () => {
     expect(await pairsOf([{ ...edit, settleMs: 400 }])).toEqual([
       { before: [], requests: ["a", "a"], reads: ["read"], settleMs: 400, isTriedAlone: true },
     ]);
   });
 
-  test("and its other values, halves, limit and resources", async () => {
+  test("a write is also paired with variants for other values, half the fields, limits and resources", async () => {
     const accepts = ["values=2,amount=1", "half=0", "half=1,values=1", "resource=1", "resource=2"];
     const limit = ["last", "next"].map((id) => ({ ...edit, request: requestOf("a", id) }));
     expect(await namesOf([edit], accepts, 1, limit)).toEqual([
@@ -274,12 +277,12 @@ describe("pairs", () => {
     ]);
   });
 
-  test("a read that stores meets only itself", async () => {
+  test("a read that writes to a cache is paired only with itself", async () => {
     const caching = operation("a", ["r t", "w cache"], { isRead: true });
     expect(await namesOf([caching], ["resource=1"])).toEqual(["a + a"]);
   });
 
-  test("two users are private unless they name one resource", async () => {
+  test("a pair of requests from two users is marked private unless they target the same resource", async () => {
     const pairs = await pairsOf([edit], ["user=2,owner=2,values=1,amount=2", "user=2,owner=2", "user=2"], 2);
     expect(pairs.map(({ requests, isPrivate }) => [requests[1], isPrivate])).toEqual([
       ["a", undefined],
@@ -296,11 +299,11 @@ describe("pairs", () => {
     ["a read that only logs", operation("b", ["r t", "w ignored", "r t"], { isRead: true }), false],
     ["a read that stores", operation("b", ["r t", "w cache", "r t"], { isRead: true }), true],
     ["a write to memory", operation("b", [], { isRemembered: true }), true],
-  ])("a write and %s", async (_, other, isPaired) => {
+  ])("a write is paired with another request only if they may conflict: %s", async (_, other, isPaired) => {
     expect((await namesOf([edit, other])).includes("a + b")).toBe(isPaired);
   });
 
-  test("two operations meet in the later state, and restart if one is remembered", async () => {
+  test("a pair uses the later request's setup, and restarts the service if either keeps in-memory state", async () => {
     const later = operation("b", ["w t"], { before: [edit.request], isRemembered: true });
     expect((await pairsOf([edit, later])).at(-1)).toMatchObject({
       requests: ["a", "b"],
@@ -309,16 +312,16 @@ describe("pairs", () => {
     });
   });
 
-  test("each operation meets each later one, in that order", async () => {
+  test("each operation is paired with each later one, in order", async () => {
     const names = await namesOf(["a", "b", "c"].map((f) => operation(f, ["r t", "w t"])));
     expect(names.slice(3)).toEqual(["a + b", "a + c", "b + c"]);
   });
 
-  test("a write that needs another before it meets no other resource", async () => {
+  test("a write that needs a preceding request is not paired with another resource", async () => {
     expect(await namesOf([{ ...edit, before: [requestOf("b")] }], ["resource=1"])).toEqual(["a + a"]);
   });
 
-  test("a single statement has no order, and a read meets itself only if it is long", async () => {
+  test("a single-statement write is not paired, and a read is paired with itself only from three calls", async () => {
     const reads = [
       ["r t", "r t"],
       ["r t", "r t", "r t"],
@@ -327,7 +330,7 @@ describe("pairs", () => {
   });
 });
 
-test("writes of the same resource are tried first before a request that needs one", () => {
+test("enablersFor lists writes to the same resource first", () => {
   const one = (f: string, input: string | null, rest = {}) => ({
     request: requestOf(f, f, input),
     isRead: false,
@@ -348,7 +351,7 @@ test.each([
   [effectOn("of reads"), false],
   [effectOn("ignored"), false],
   [{ ...effectOn("a"), isTemporary: true }, false],
-])("%j is more than reads store: %s", (effect, expected) => {
+])("storesMoreThan counts the effect %j as more than reads cause: %s", (effect, expected) => {
   expect(storesMoreThan([{ effects: [effectOn("of reads")] }], { effects: [effect] }, isIgnored)).toBe(
     expected,
   );

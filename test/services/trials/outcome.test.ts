@@ -34,12 +34,12 @@ const [p, q, r, s, t, u, v, w] = ["p", "q", "r", "s", "t", "u", "v", "w"].map(ra
   string,
 ];
 
-test("a random key is learned under any name, and references to it are followed", () => {
+test("outcomes are compared modulo random keys in any column, following references to them", () => {
   expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w))).toBe(true);
   expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w, w))).toBe(false);
 });
 
-test("a key that two runs share is content, also if it is called id", () => {
+test("a key that is equal in two runs is compared as content, even if it is called id", () => {
   const named = (a: string, b: string): Observation => family(a, b, "none", "id");
   expect(areAlike(named(p, q), named(p, q), named(p, q), named(q, p))).toBe(false);
 });
@@ -47,12 +47,12 @@ test("a key that two runs share is content, also if it is called id", () => {
 test.each([
   [1, 2, 3],
   ["ord_1", "ord_2", "ord_3"],
-])("a counter may skip a value: %s", (a, b, c) => {
+])("outcomes are equal even if a sequential id skips a value: %s", (a, b, c) => {
   const counted = (last: Data): Observation => family(a, last, "none");
   expect(areAlike(counted(b), counted(b), counted(b), counted(c))).toBe(true);
 });
 
-test("random keys of objects are learned without digits, at any depth", () => {
+test("random object keys are ignored at any depth when comparing, even if they have no digits", () => {
   const file = (outer: string, inner: string, n = 1, name = "settings"): Observation =>
     seen([200], [added("blip", { id: 1, all: { [outer]: { [inner]: { n } }, [name]: 0, language: 1 } })]);
   expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w))).toBe(true);
@@ -60,7 +60,7 @@ test("random keys of objects are learned without digits, at any depth", () => {
   expect(areAlike(file(p, q), file(r, s), file(t, u), file(v, w, 1, "elsewhere"))).toBe(false);
 });
 
-test("the order of the items of an array does not count, but their number does", () => {
+test("outcome comparison ignores the order of array items, but not their count", () => {
   const tagged = (...tags: string[]): Observation => seen([200], [added("blip", { id: 1, tags })]);
   const usual = tagged("a", "b");
   expect(areAlike(usual, usual, usual, tagged("b", "a"))).toBe(true);

@@ -38,7 +38,7 @@ const WARNINGS = [
 ];
 
 test.runIf(isFull)(
-  "finds one bug of each kind with its line, and only warns of what is harmless",
+  "the partial-failure search finds each planted bug with its line, and only warns of harmless ones",
   async () => {
     const { code, stdout, findings, warnings } = await search("buggy");
     expect(findings).toEqual(
@@ -67,24 +67,27 @@ test.runIf(isFull)(
   },
 );
 
-test.runIf(isFull)("passes the same service with the usual repairs", async () => {
+test.runIf(isFull)("the partial-failure search passes the fixed variant of the service", async () => {
   expect(await search("fixed")).toMatchObject({ code: 0, findings: [], warnings: WARNINGS });
 });
 
-test.runIf(isFull)("a saved plan whose call is gone tries all calls of its request", async () => {
-  const plans = readdirSync(reports)
-    .filter((name) => name.endsWith(".plan.json"))
-    .map((name) => readFileSync(join(reports, name), "utf8"));
-  const plan = plans.find((text) => text.includes("db insert into note_changes")) ?? "";
-  const file = join(reports, "moved.plan.json");
-  writeFileSync(file, plan.replace("db insert into note_changes", "db insert into gone"));
-  expect(await cli(["replay", file], { cwd })).toMatchObject({
-    code: 1,
-    stdout: expect.stringContaining("When the insert into note_changes"),
-  });
-});
+test.runIf(isFull)(
+  "replaying a plan whose target call no longer exists tries all calls of its request",
+  async () => {
+    const plans = readdirSync(reports)
+      .filter((name) => name.endsWith(".plan.json"))
+      .map((name) => readFileSync(join(reports, name), "utf8"));
+    const plan = plans.find((text) => text.includes("db insert into note_changes")) ?? "";
+    const file = join(reports, "moved.plan.json");
+    writeFileSync(file, plan.replace("db insert into note_changes", "db insert into gone"));
+    expect(await cli(["replay", file], { cwd })).toMatchObject({
+      code: 1,
+      stdout: expect.stringContaining("When the insert into note_changes"),
+    });
+  },
+);
 
-test("two replicas that create a table if it does not exist meet in the server", async () => {
+test("the search finds the crash when two replicas run CREATE TABLE IF NOT EXISTS at once", async () => {
   const args = ["run", "partial-failures", "--system", "./replicas.sim.ts", "--seed", "1", "--workers", "1"];
   const { code, stdout } = await cli([...args, "--reports", reports], { cwd });
   expect(stdout.replaceAll(/\s+/g, " ")).toMatch(/api-\d ends with code 1: .*pg_type_typname_nsp_index/);
@@ -97,7 +100,7 @@ async function searchHolds(variant: string) {
   return { code, text: stdout.replaceAll(/\s+/g, " ") };
 }
 
-test("an hourly job meets a request and a kill, and the database is away at the start", async () => {
+test("the search finds an hourly job's race and stuck row, and a failed start without the database", async () => {
   const { code, text } = await searchHolds("buggy");
   expect(text).toContain(
     "POST /holds/{id}/pay gets 200 while the job of api on holds runs, and a change to holds is lost.",
@@ -109,13 +112,13 @@ test("an hourly job meets a request and a kill, and the database is away at the 
   expect(code).toBe(1);
 });
 
-test("passes that service with the usual repairs", async () => {
+test("the search passes the fixed variant of the service with the hourly job", async () => {
   const { code, text } = await searchHolds("fixed");
   expect(text).toMatch(/\(job of api on holds\) [- ]*4\/4 .*\(start without db\) [- ]*1\/1 /);
   expect(code).toBe(0);
 });
 
-test("a cluster that keeps replacing its worker while a store is away passes", async () => {
+test("a cluster that keeps restarting its worker while Redis is down passes the search", async () => {
   const args = ["run", "partial-failures", "--system", "./forks.sim.ts", "--workers", "1"];
   const { code, stdout } = await cli([...args, "--reports", reports], { cwd });
   expect(stdout).toMatch(/\(start without redis\) +1\/1$/m);

@@ -53,23 +53,26 @@ test.each([
   ["the lock is held", "select for update", "1", 2],
   ["the write under the lock is held", "update", "1", 2],
   ["the lock is outside a transaction", "select for update", null, 1],
-])("the unprotected read is blamed when %s", (_, kind, transaction, blamed) => {
-  const calls = [
-    { ...call("A#1", "select for update", { reads: ["items"], line: 1 }), transaction },
-    call("B#2", "select", { reads: ["items"], line: 2 }),
-    { ...call("A#1", "update", { writes: ["items"], line: 3 }), transaction },
-    call("B#2", "update", { writes: ["items"], line: 4 }),
-  ];
-  const order = { kind: "overlap", first: 0, at: { kind, nth: 0, holdMs: 1 } } as const;
-  const { advice, line } = described(seen(OK, total(130), { order }), seen(OK, total(160)), calls);
-  expect(line).toBe(blamed);
-  expect(advice.includes("the read at api.mjs:2. The lock at api.mjs:1")).toBe(blamed === 2);
-});
+])(
+  "a race report blames the read that no effective lock protects when %s",
+  (_, kind, transaction, blamed) => {
+    const calls = [
+      { ...call("A#1", "select for update", { reads: ["items"], line: 1 }), transaction },
+      call("B#2", "select", { reads: ["items"], line: 2 }),
+      { ...call("A#1", "update", { writes: ["items"], line: 3 }), transaction },
+      call("B#2", "update", { writes: ["items"], line: 4 }),
+    ];
+    const order = { kind: "overlap", first: 0, at: { kind, nth: 0, holdMs: 1 } } as const;
+    const { advice, line } = described(seen(OK, total(130), { order }), seen(OK, total(160)), calls);
+    expect(line).toBe(blamed);
+    expect(advice.includes("the read at api.mjs:2. The lock at api.mjs:1")).toBe(blamed === 2);
+  },
+);
 
 test.each([
   ["a lost deposit", "wrong amount", total(130), seen(OK, total(160))],
   ["a lost count", undefined, total(101), seen(OK, total(102))],
   ["a double booking", "bypassed check", rows(1, 1), seen([200, 409], rows(1))],
-])("%s has the impact %s", (_, impact, overlap, sequence) => {
+])("a race that causes %s is given the impact %s", (_, impact, overlap, sequence) => {
   expect(described(seen(OK, overlap), sequence).impact).toBe(impact);
 });

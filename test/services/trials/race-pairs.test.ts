@@ -94,7 +94,7 @@ const stored = (n: number, shelves: number): Partial<Observation> => ({
 });
 const counts: Script["inTurn"] = (count) => stored(count, Math.sign(count));
 
-test("a race does not hide one that rests on another read", async () => {
+test("two races that depend on different reads are reported as two findings", async () => {
   const found = findingsOf(await tried({ inTurn: counts, race: (nth) => stored(2 - nth, 2) }));
   expect(found.map(({ cause, formerCause }) => [cause, formerCause])).toEqual([
     ["repeated-effect: zork", undefined],
@@ -102,12 +102,12 @@ test("a race does not hide one that rests on another read", async () => {
   ]);
 });
 
-test("one race is one finding, whatever it damages and wherever it is held", async () => {
+test("one race gives one finding, even if its damage varies with the interleaving", async () => {
   expect(await rulesOf({ inTurn: counts, race: () => stored(1, 2) })).toEqual(["lost-update"]);
   expect(await rulesOf({ inTurn: counts, race: (nth) => stored(1 + nth, 2) })).toEqual(["lost-update"]);
 });
 
-test("a suspect that the run from boot does not show is listed", async () => {
+test("a suspected race that does not reproduce from a fresh boot is listed as unconfirmed", async () => {
   const race: Script["race"] = (_, { isFromBoot }) => (isFromBoot ? null : stored(1, 1));
   const notHeld: Script["race"] = (_, { isFromBoot }) => ({ ...stored(1, 1), isAsOrdered: !isFromBoot });
   for (const each of [race, notHeld])
@@ -117,12 +117,12 @@ test("a suspect that the run from boot does not show is listed", async () => {
     });
 });
 
-test("damage that is gone after a while is right", async () => {
+test("a difference that disappears after a longer wait is not a race", async () => {
   const race: Script["race"] = (_, { settleMs }) => (settleMs > 0 ? null : stored(1, 1));
   expect(await tried({ inTurn: counts, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });
 });
 
-test("a search nominates a suspect without a run from boot", async () => {
+test("search mode returns a suspected race without confirming it from a fresh boot", async () => {
   const race: Script["race"] = (_, { isFromBoot }) => (isFromBoot ? null : stored(1, 1));
   expect(Object.keys(await tried({ inTurn: counts, race }, false)).sort()).toEqual([
     "cause",
@@ -133,7 +133,7 @@ test("a search nominates a suspect without a run from boot", async () => {
   ]);
 });
 
-test("a suspect of a search is listed unless its own plan fails, or sees it heal", async () => {
+test("a suspected race is listed as unconfirmed unless its replay confirms it or sees it heal", async () => {
   const { suspicion = "" } = await tried({ inTurn: counts, race: () => stored(1, 1) }, false);
   expect(suspicion).toContain("lost-update");
   const listed = (last: object) =>
@@ -156,7 +156,7 @@ test("a suspect of a search is listed unless its own plan fails, or sees it heal
 test.each([
   { is: "state if a read misses it", isRefilled: false, rules: ["lost-update"] },
   { is: "a cache if deleting it changes no answer", isRefilled: true, rules: [] },
-])("a key that expires is $is", async ({ isRefilled, rules }) => {
+])("an expiring key is treated as $is", async ({ isRefilled, rules }) => {
   const key = (n: number): Effect[] =>
     changed({ n: 0 }, { n }).map((each) => ({ ...each, isTemporary: true }));
   const inTurn: Script["inTurn"] = (count, { deletes, reads }) => ({
@@ -169,7 +169,7 @@ test.each([
   ).toEqual(rules);
 });
 
-test("a script of Redis is held under one kind, however it is sent", () => {
+test("holdKindOf treats Redis EVAL and EVALSHA alike, and skips a NOSCRIPT reply", () => {
   const kinds = [
     ["EVAL lock:*", "OK"],
     ["EVALSHA lock:*", "OK"],
@@ -180,7 +180,7 @@ test("a script of Redis is held under one kind, however it is sent", () => {
   );
 });
 
-test("only V8's own messages count as a TypeError", () => {
+test("typeErrorsIn matches only V8's own TypeError messages", () => {
   const texts = [
     "TypeError: Cannot read properties of null (reading 'id')\n at f",
     '{"err":"a.b is not a function"}',
@@ -193,7 +193,7 @@ test("only V8's own messages count as a TypeError", () => {
   ]);
 });
 
-test("a finding blames the read that was held, and shows its value", async () => {
+test("a race finding blames the read at which the request was paused, and shows its value", async () => {
   const [finding] = findingsOf(
     await tried({ inTurn: counts, race: (nth) => (nth === 1 ? stored(1, 1) : null) }),
   );
@@ -205,7 +205,7 @@ test("a finding blames the read that was held, and shows its value", async () =>
   ]);
 });
 
-test("an overdraft in MongoDB shows the balance, the amount and the refusal, and no secret", async () => {
+test("a MongoDB overdraft finding shows the balance, amount and expected rejection, hiding secrets", async () => {
   const id = { $oid: "6955b903e83d20da05d2a65f" };
   const wallet = (balance: number): Effect[] => [
     removed("wallets", { id, balance: 100 }),
@@ -242,7 +242,7 @@ test("an overdraft in MongoDB shows the balance, the amount and the refusal, and
   ]);
 });
 
-test("warnings of one conflict have one cause, whatever the status of the answer", async () => {
+test("server-error warnings are grouped by database error code, not by HTTP status", async () => {
   const warned = (status: number, code: string) =>
     tried({
       inTurn: counts,
@@ -257,14 +257,14 @@ test("warnings of one conflict have one cause, whatever the status of the answer
   );
 });
 
-test("a second race shows beside the damage of the first", async () => {
+test("a second race is reported even if its outcome includes the damage of the first", async () => {
   expect(await rulesOf({ inTurn: counts, race: (nth) => stored(1, 1 + nth) })).toEqual([
     "lost-update",
     "repeated-effect",
   ]);
 });
 
-test("one check that is passed twice is one finding", async () => {
+test("two requests that both pass a one-time check give a single both-accepted finding", async () => {
   const inTurn: Script["inTurn"] = (count, { order }) => ({
     ...stored(Math.sign(count), Math.sign(count)),
     answers: seen(order.kind === "sequence" && order.requests[0] === 1 ? [409, 200] : [200, 409], []).answers,
@@ -272,20 +272,20 @@ test("one check that is passed twice is one finding", async () => {
   expect(await rulesOf({ inTurn, race: (nth) => stored(2 - nth, 1 + nth) })).toEqual(["both-accepted"]);
 });
 
-test("a repeated value is reported once", async () => {
+test("a duplicated value gives a single duplicate-value finding", async () => {
   const rows = (...values: number[]) => ({ effects: values.map((n, id) => added("zork", { id, n })) });
   expect(
     await rulesOf({ inTurn: (count) => rows(...[1, 2].slice(0, count)), race: () => rows(1, 1) }),
   ).toEqual(["duplicate-value"]);
 });
 
-test("a stale read that is gone after a while needs no further boot", async () => {
+test("a stale read that is gone on the confirming run counts as healed", async () => {
   const showing = (n: number) => ({ ...stored(2, 1), reads: [answer(200, { n })] });
   const race: Script["race"] = (_, { isFromBoot }) => showing(isFromBoot ? 2 : 0);
   expect(await tried({ inTurn: showing, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });
 });
 
-test("a suspect is not confirmed by orders that crash during the long wait", async () => {
+test("a suspected race stays unconfirmed if the sequential runs crash during the long wait", async () => {
   const inTurn: Script["inTurn"] = (count, { settleMs }) => ({
     ...stored(count, 1),
     crash: settleMs > 0 ? "ended" : null,
@@ -293,7 +293,7 @@ test("a suspect is not confirmed by orders that crash during the long wait", asy
   expect(await tried({ inTurn, race: () => stored(1, 1) })).toMatchObject({ isUnconfirmed: true });
 });
 
-test("a pair whose orders do not repeat their statuses is untested", async () => {
+test("a pair is untested if its sequential runs return different statuses when repeated", async () => {
   let runCount = 0;
   const inTurn: Script["inTurn"] = (count) => ({ ...stored(count, 1), reads: [answer(200 + runCount++)] });
   expect(await tried({ inTurn, race: () => stored(1, 1) })).toMatchObject({
@@ -305,7 +305,7 @@ test("a pair whose orders do not repeat their statuses is untested", async () =>
 test.each([
   ["stale-read", 0],
   ["lost-update", 1],
-])("a session that ends as in no order is a %s if a read shows %i", async (rule, shown) => {
+])("a session state that no sequential run produces is a %s if a read returns %i", async (rule, shown) => {
   const session = (n: number, read: number) => ({
     effects: (n === 0 ? [] : changed({ n: 0 }, { n })).map((each) => ({ ...each, isTemporary: true })),
     reads: [answer(200, { n: read }), answer(200, { n: read })],
@@ -314,7 +314,7 @@ test.each([
   expect(await rulesOf({ inTurn, race: () => session(1, shown) })).toEqual([rule]);
 });
 
-test("a search sends its reads for a session that is back after a logout, which is else only a warning", async () => {
+test("search mode reports a session that reappears after a logout as a stale read", async () => {
   const session = (n: number, read: number) => ({
     effects: (n === 0 ? [] : changed({ n: 0 }, { n })).map((each) => ({ ...each, isTemporary: true })),
     reads: [answer(200, { n: read }), answer(200, { n: read })],
@@ -332,7 +332,7 @@ test.each<[string, Partial<Observation>]>([
   ["meets a rate limit", { answers: [answer(200), answer(429)] }],
   ["hangs", { answers: [answer(200), { ...answer(0), isTimedOut: true }] }],
   ["crashes", { crash: "ended" }],
-])("a pair whose order %s is untested", async (_, seenInTurn) => {
+])("a pair is untested if its sequential run %s", async (_, seenInTurn) => {
   expect(await tried({ inTurn: () => seenInTurn, race: () => null })).toEqual({
     orderCount: 0,
     isUntested: true,
@@ -340,7 +340,7 @@ test.each<[string, Partial<Observation>]>([
   });
 });
 
-test("a pair that never overlaps is untested", async () => {
+test("a pair is untested if its requests never overlap", async () => {
   expect(await tried({ inTurn: counts, race: () => ({ isAsOrdered: false }) })).toEqual({
     orderCount: 0,
     isUntested: true,
@@ -348,7 +348,7 @@ test("a pair that never overlaps is untested", async () => {
   });
 });
 
-test("a burst is tried only while the pair has not failed", async () => {
+test("a burst of requests is tried only if the pair has not already failed", async () => {
   const calls = [WRITE, ...stepsOf("A#1").map((each) => ({ ...each, transaction: "1" }))];
   const inTurn: Script["inTurn"] = (count) => ({ ...stored(count, Math.sign(count)), calls });
   const countWith = async (race: Script["race"]) => (await tried({ inTurn, race }, true, true)).orderCount;

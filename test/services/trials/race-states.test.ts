@@ -20,24 +20,30 @@ describe("a quota in an expiring key", () => {
     },
   });
 
-  test("lets one more request through if two count as one", async () => {
+  test("is reported as exceeded if a lost increment lets one more request through", async () => {
     const { findings } = await search("races", quota(20, "overwrites"));
     expect(findings.map(({ cause }) => cause)).toEqual(["limit-exceeded: expiring.n"]);
     expect(findings[0]?.summary).toMatch(/so 21 requests get through .* 20 do/);
   });
 
-  test.each([1, 3])("of %i is exceeded if the count is exact but the check comes earlier", async (limit) => {
-    expect((await search("races", quota(limit, "checks early"))).rules).toEqual(["both-accepted"]);
-  });
+  test.each([1, 3])(
+    "of %i is reported as exceeded if the check precedes the atomic increment",
+    async (limit) => {
+      expect((await search("races", quota(limit, "checks early"))).rules).toEqual(["both-accepted"]);
+    },
+  );
 
-  test.each([1, 3, 100])("of %i passes without repeats if it is atomic", async (limit) => {
-    const { rules, log } = await search("races", quota(limit, "atomic"));
-    expect(rules).toEqual([]);
-    // The requests that lead up to the last unit are sent once.
-    expect(log.length - (limit - 1)).toBeLessThan(100);
-  });
+  test.each([1, 3, 100])(
+    "of %i passes if it is atomic, and the requests that use it up are sent only once",
+    async (limit) => {
+      const { rules, log } = await search("races", quota(limit, "atomic"));
+      expect(rules).toEqual([]);
+      // The requests that lead up to the last unit are sent once.
+      expect(log.length - (limit - 1)).toBeLessThan(100);
+    },
+  );
 
-  test("passes if the inexact counter limits nothing", async () => {
+  test("passes despite lost increments if the counter enforces no limit", async () => {
     expect((await search("races", quota(Infinity, "overwrites"))).rules).toEqual([]);
   });
 });
@@ -45,22 +51,25 @@ describe("a quota in an expiring key", () => {
 test.each([
   { isAtomic: false, rules: ["both-accepted"] },
   { isAtomic: true, rules: [] },
-])("a constant booking meets one with another name (atomic: $isAtomic)", async ({ isAtomic, rules }) => {
-  const routes: Routes = {
-    async [SETUP]({ write }) {
-      for (const id of [1, 2]) await write({ seats: { id, name: null } });
-    },
-    async "POST /a"({ read, swap, body: { seat: id = null, name = null } }) {
-      if ((await read("seats")).find((row) => row["id"] === id)?.["name"] !== null) return 409;
-      return (await swap("seats", { id, ...(isAtomic && { name: null }) }, { name })) ? 200 : 409;
-    },
-  };
-  const request = (f: string) => ({ f, key: "k1", input: { body: { seat: 1, name: "ann" } } });
-  const source = { ...sourceOf(routes), request, withField };
-  expect((await search("races", routes, { source })).rules).toEqual(rules);
-});
+])(
+  "a booking with a fixed body is raced against one with another name (atomic: $isAtomic)",
+  async ({ isAtomic, rules }) => {
+    const routes: Routes = {
+      async [SETUP]({ write }) {
+        for (const id of [1, 2]) await write({ seats: { id, name: null } });
+      },
+      async "POST /a"({ read, swap, body: { seat: id = null, name = null } }) {
+        if ((await read("seats")).find((row) => row["id"] === id)?.["name"] !== null) return 409;
+        return (await swap("seats", { id, ...(isAtomic && { name: null }) }, { name })) ? 200 : 409;
+      },
+    };
+    const request = (f: string) => ({ f, key: "k1", input: { body: { seat: 1, name: "ann" } } });
+    const source = { ...sourceOf(routes), request, withField };
+    expect((await search("races", routes, { source })).rules).toEqual(rules);
+  },
+);
 
-describe("reads of two users", () => {
+describe("concurrent reads by two users", () => {
   const notes = (kind: "leaky" | "private" | "public"): Routes => ({
     async "GET /a"({ read, memory, body: { user = null } }) {
       memory.set("user", user);
@@ -82,13 +91,16 @@ describe("reads of two users", () => {
     }),
   });
 
-  test.each([false, true])("overlap after both have written (constant body: %s)", async (isConstant) => {
-    const source = twoUsers(isConstant);
-    expect((await search("races", notes("leaky"), { source })).rules).toEqual(["leak"]);
-    expect((await search("races", notes("private"), { source })).rules).toEqual([]);
-  });
+  test.each([false, true])(
+    "reveal a data leak only in a leaky service (constant body: %s)",
+    async (isConstant) => {
+      const source = twoUsers(isConstant);
+      expect((await search("races", notes("leaky"), { source })).rules).toEqual(["leak"]);
+      expect((await search("races", notes("private"), { source })).rules).toEqual([]);
+    },
+  );
 
-  test("get no further pair if the data is public", async () => {
+  test("get no extra request pair if the data is public", async () => {
     const { pairs } = await catalogOf("races", notes("public"), { source: twoUsers(false) });
     expect(pairs.filter(({ pair }) => pair.requests[0].startsWith("GET"))).toHaveLength(1);
   });

@@ -25,7 +25,7 @@ function harmIn(observation: Observation, order: Observation): string[] {
   return harmOf(suspect, { labelOf: (f) => `POST /${f}`, secrets: new Secrets() });
 }
 
-test("a query with many columns shows its table and its condition", () => {
+test("a report abbreviates a query with many columns to its table and condition", () => {
   const columns = Array.from({ length: 30 }, (_, at) => `Z.c${at} AS Z_c${at}`).join(", ");
   expect(stepOf(`SELECT ${columns} FROM zork Z WHERE Z.id = 7`, {}, [])).toContain(
     "select … from zork Z WHERE Z.id = 7 →",
@@ -35,20 +35,20 @@ test("a query with many columns shows its table and its condition", () => {
 test.each([
   [{ Zork_id: 1, Zork_blip: 5, Zork_old_blip: 4 }, '→ {"blip":5,…}'],
   [{ id: 1, blip: 5, old_blip: 4 }, '→ {"blip":5,…}'],
-])("a read of %o shows the field that was damaged", (row, shown) => {
+])("a report shows only the affected field of the row %o", (row, shown) => {
   expect(stepOf("SELECT * FROM zork", row, ["blip"])).toContain(shown);
 });
 
 const [one, two] = [added("zork", { id: 1 }), added("zork", { id: 2 })];
 
-test("a table keeps its name if an operation has the same", () => {
+test("a report keeps a table's name even if an operation has the same name", () => {
   expect(harmIn(seen([201, 201], [one, two]), seen([201, answer(409, { taken: true })], [one]))).toEqual([
     "zork has 2 new rows; one after the other it has 1.",
     'The second should have got 409 {"taken":true}.',
   ]);
 });
 
-test("a 5xx is not called the answer that was due", () => {
+test("a report does not present a 5xx as the response that was expected", () => {
   expect(harmIn(seen([201, 201], [one, two]), seen([201, answer(500, "oops")], [one]))).toEqual([
     "zork has 2 new rows; one after the other it has 1.",
   ]);

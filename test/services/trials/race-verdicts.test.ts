@@ -130,7 +130,7 @@ test.each<[string, Observation, Case]>([
     seen([200, 200], [label(1), invoice(1, 1)]),
     findsOrCreates,
   ],
-])("%s", (expected, race, given) => {
+])('the race verdict is "%s"', (expected, race, given) => {
   expect(verdictOn(race, given)).toBe(expected);
 });
 
@@ -154,7 +154,7 @@ test.each<[string, Observation, Case]>([
   ],
   ["a rate limit has answered", seen([200, 429], []), counts],
   ["a rate limit has answered after some of its work", seen([200, 429], [label(1)]), counts],
-])("a race is sound if %s", (_, race, given) => {
+])("overlapping requests cause no finding if %s", (_, race, given) => {
   expect(verdictOn(race, given)).toBeNull();
 });
 
@@ -422,14 +422,14 @@ test.each<[RuleName | null, string, Observation, Case]>([
     seen([200, 200], [noFolder, label(1)], shows([])),
     withoutFiles,
   ],
-])("%s if %s", (rule, _, race, given) => {
+])("the violated race rule is %s if %s", (rule, _, race, given) => {
   expect(ruleOf(race, given)).toBe(rule);
 });
 
 test.each([
   ["Zork", "Blip"],
   ["Blip", "Zork"],
-])("two accepted requests are shown by the table that they write first, %s", (...tables) => {
+])("a both-accepted finding names the table that is written first: %s", (...tables) => {
   const rows = (id: number): Effect[] => [added("Blip", { id }), added("Zork", { id })];
   const calls = [WRITE, ...tables.map((table) => call("A#1", "insert", { writes: [table.toLowerCase()] }))];
   const race = seen([200, 200], [...rows(1), ...rows(2)], { calls });
@@ -439,7 +439,7 @@ test.each([
   });
 });
 
-test("the manual lists the rules in their order, with their verdicts", () => {
+test("races.md lists every race rule in order, with its severity", () => {
   const manual = readFileSync(new URL("../../../docs/reference/races.md", import.meta.url), "utf8");
   const listed = [...manual.matchAll(/^### `([\w-]+)`\s+\*\*(Failure|Warning)\./gm)];
   expect(listed.map(([, name, level]) => [name, level?.toLowerCase()])).toEqual(
@@ -450,7 +450,7 @@ test("the manual lists the rules in their order, with their verdicts", () => {
 test.each([
   ["stale-read", seen([200, 200], renaming, shows({ n: 0 })), summed],
   ["partial-effect", seen([200, 500], changed({ n: 0 }, { n: 2 })), counts],
-])("%s asks for the requests alone, if they have not run", (rule, race, { orders }) => {
+])("judge returns %s even before each request has been run on its own", (rule, race, { orders }) => {
   const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
   expect(
     judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
@@ -461,7 +461,7 @@ test.each([
   ["repeats it too", numbered(1, 1), "other-state"],
   ["keeps it distinct", numbered(1, 2), "duplicate-value"],
   ["refuses one", seen([200, 429], []), "duplicate-value"],
-])("a value is repeated, and the order within one second %s", (_, order, kind) => {
+])("a duplicated value is classified by whether a sequential run within one second %s", (_, order, kind) => {
   const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
   const controls = {
     orders: [outcomeOf(numbered(1, 2))],
@@ -479,7 +479,7 @@ test.each([
   { key: "generated", ids: [7, 8], writers: ["A#1", "B#2"], balance: 20, rule: null },
   { key: "generated", ids: [7, 8], writers: ["A#1"], balance: 10, rule: "other-state" },
 ] as const)(
-  "a new row with a $key key, the writers $writers and $balance of 20 breaks $rule",
+  "a new row with a $key key, writers $writers and balance $balance instead of 20 violates $rule",
   ({ ids, writers, balance, rule }) => {
     const calls = [WRITE, ...writers.map((writer) => call(writer, "upsert", { writes: ["wallets"] }))];
     const race = seen([201, 201], [added("wallets", { id: ids[0], balance })], { calls });

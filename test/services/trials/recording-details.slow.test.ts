@@ -111,26 +111,31 @@ test.each(
   SEEDS.flatMap((seed) =>
     TWINS.filter(([title]) => isFull || USUAL.test(title)).map((twin) => [seed, ...twin] as const),
   ),
-)("recording %i: %s", async (seed, _title, { bugs, index, isBuggy }) => {
-  const details = detailsOf(bugs, seed, index);
-  const { cwd, rename } = recordedCopy(bugs.fixture, details);
-  const { stdout, findings } = await search(cwd, bugs, isBuggy);
-  const context = `${JSON.stringify(details)}\n${stdout}`;
-  const found = bugs.routes.filter((route) =>
-    findings.some(({ summary }) => new RegExp(rename(route).replace("{id}", "[^/]+")).test(summary)),
-  );
-  expect(found, context).toEqual(isBuggy ? bugs.routes : []);
-  if (isBuggy) return;
-  // A pass must have searched every recorded write, apart from signing in.
-  const { size } = new Set(
-    details.requests.flatMap(([route]) => (/^GET|signup|login/.test(route) ? [] : route.replace(/\d+$/, ""))),
-  );
-  expect(stdout, context).toMatch(/^(?:Races|Partial failures): tried ([1-9]\d*) of \1 /m);
-  expect(stdout, context).toContain(`Writes searched: ${size} of ${size}`);
-});
+)(
+  "the search result is independent of incidental recording details (seed %i): %s",
+  async (seed, _title, { bugs, index, isBuggy }) => {
+    const details = detailsOf(bugs, seed, index);
+    const { cwd, rename } = recordedCopy(bugs.fixture, details);
+    const { stdout, findings } = await search(cwd, bugs, isBuggy);
+    const context = `${JSON.stringify(details)}\n${stdout}`;
+    const found = bugs.routes.filter((route) =>
+      findings.some(({ summary }) => new RegExp(rename(route).replace("{id}", "[^/]+")).test(summary)),
+    );
+    expect(found, context).toEqual(isBuggy ? bugs.routes : []);
+    if (isBuggy) return;
+    // A pass must have searched every recorded write, apart from signing in.
+    const { size } = new Set(
+      details.requests.flatMap(([route]) =>
+        /^GET|signup|login/.test(route) ? [] : route.replace(/\d+$/, ""),
+      ),
+    );
+    expect(stdout, context).toMatch(/^(?:Races|Partial failures): tried ([1-9]\d*) of \1 /m);
+    expect(stdout, context).toContain(`Writes searched: ${size} of ${size}`);
+  },
+);
 
 test.runIf(isFull).each(TWINS.filter(([, { bugs }]) => bugs.generatedCount !== undefined))(
-  "generated requests with nonsense names: %s",
+  "the search result is unchanged when routes and tables have meaningless names: %s",
   async (_title, { bugs, isBuggy }) => {
     const { cwd, names } = withNonsenseNames(join(root, "test/fixtures", bugs.fixture.folder), bugs.fixture);
     const server = readFileSync(join(cwd, "server.mjs"), "utf8");

@@ -51,7 +51,7 @@ const endingWith = (kind: string, status = "OK"): LiveCall[] =>
     return [made(from, INSERT, { transaction: from }), { ...end, transaction: from }];
   });
 
-test("only programs with several machines have replicas", () => {
+test("replicasIn lists only programs that run on several machines", () => {
   expect(replicasIn(siteOf({ calls: [] }))).toEqual([["a", "b"]]);
 });
 
@@ -89,7 +89,7 @@ test.each<[string, Start, string | undefined]>([
     { calls: [made("a", INSERT), call("start", INSERT, { from: "b", body: "INSERT 0" })] },
     undefined,
   ],
-])("%s", async (_, start, rule) => {
+])("tryStart gives the expected verdict when two replicas start together: %s", async (_, start, rule) => {
   const runner = await TrialRunner.open(siteOf(start), 0);
   const context = { runner, requestOf: () => answer(200).request, secrets: new Secrets() };
   const pair = { before: [], requests: ["r1", "r1"] as [string, string], reads: [], settleMs: 0 };
@@ -103,18 +103,21 @@ test.each([
   ["create table if not exists a", "1", false, false],
   ["create table if not exists a", null, true, false],
   ["create table a", null, false, false],
-])("%s in the transaction %s, as an answer (%s), takes time: %s", (kind, transaction, isAnswer, expected) => {
-  const site = scriptedSite({});
-  let isProlonged = false;
-  site.calls.listen = (listener) => {
-    listener(made("a", kind, { transaction }), isAnswer, { prolong: () => (isProlonged = true) } as never);
-    return () => {};
-  };
-  watchFirstStart(site, false)();
-  expect(isProlonged).toBe(expected);
-});
+])(
+  'at first start, "%s" (transaction %s, is a response: %s) is slowed down: %s',
+  (kind, transaction, isAnswer, expected) => {
+    const site = scriptedSite({});
+    let isProlonged = false;
+    site.calls.listen = (listener) => {
+      listener(made("a", kind, { transaction }), isAnswer, { prolong: () => (isProlonged = true) } as never);
+      return () => {};
+    };
+    watchFirstStart(site, false)();
+    expect(isProlonged).toBe(expected);
+  },
+);
 
-test("the replica that starts later is down for a moment", async () => {
+test("tryStart delays the second replica by 1 ms", async () => {
   const site = siteOf({ calls: byBoth(INSERT) });
   const downUs: number[] = [];
   site.driver.inject = (_effect, _name, { untilUs }) => void downUs.push(untilUs - site.nowUs());

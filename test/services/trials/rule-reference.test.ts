@@ -24,13 +24,13 @@ test.each([
   }
 });
 
-test("the page embeds only the linked section, with its code escaped", () => {
+test("the HTML report embeds only the linked manual section, with its code escaped", () => {
   const html = ruleSectionHtml(`${PREFIX}/races.md#hang`);
   expect(html).toContain("(tx) =&gt;");
   expect(html).not.toContain("deadlock");
 });
 
 test.each(["Both sent {}.", `${PREFIX}/races.md#unknown`, `${PREFIX}/cli.md#run`])(
-  "the page embeds nothing for the note %s",
+  "the HTML report embeds no manual section for the note %s",
   (note) => expect(ruleSectionHtml(note)).toBeNull(),
 );

@@ -31,7 +31,7 @@ test.each([
   [[200], [302], ["refused-by-replica"]],
   [[200, 409, 200], [200, 200, 404], ["accepted-by-replica"]],
   [[201, 409], [200, 422], []],
-])("writes that get %j from one instance and %j from two", (one, all, rules) => {
+])("scale-out rules compare the write statuses %j on one instance with %j on two", (one, all, rules) => {
   expect(
     rulesOf({ writes: one.map((each) => answer(each)) }, { writes: all.map((each) => answer(each)) }),
   ).toEqual(rules);
@@ -50,7 +50,7 @@ test.each<[string, Data[], Data[], boolean]>([
   ["a host name", ["a", "a", "a"], ["a", "b", "a", "b"], false],
   ["an uptime", [5, 6, 6], [5, 1, 6, 2], false],
   ["a random value", [1, 2, 3], [1, 1, 1, 2], false],
-])("a read of %s", (_, one, all, isStale) => {
+])("a read is reported as stale on a replica only if it misses a write: %s", (_, one, all, isStale) => {
   const read = (bodies: Data[]): Partial<Played> => {
     const answers = bodies.map((body) => answer(200, body));
     return { readings: [{ request, before: answers.slice(0, -2), after: answers.slice(-2) }] };
@@ -58,7 +58,7 @@ test.each<[string, Data[], Data[], boolean]>([
   expect(rulesOf(read(one), read(all))).toEqual(isStale ? ["stale-replica"] : []);
 });
 
-test("a heartbeat does not stand in for a push", () => {
+test("a lost push message is reported even if a heartbeat arrives instead", () => {
   const pushed = (data: Data): Partial<Played> => ({
     writes: [answer(200, null, [effect({ data }, 1, "clients")])],
   });
@@ -66,7 +66,7 @@ test("a heartbeat does not stand in for a push", () => {
   expect(rulesOf(pushed({ id: 100_001, nonce: "a" }), pushed({ id: 100_001, nonce: "b" }))).toEqual([]);
 });
 
-describe("effects", () => {
+describe("surplusOf (effects duplicated by a second instance)", () => {
   const counts = (effects: Effect[]) => countEffects(effects, marks, (_, field) => field === "balance");
 
   test.each([
@@ -75,23 +75,29 @@ describe("effects", () => {
     [{ path: "/orders/100001" }, 5, 6, 0],
     [{ bytes: 21_000_015 }, 1, 2, 0],
     [{ service: "api" }, 1, 2, 0],
-  ])("%j, %i times with one and %i with two", (row, one, all, found) => {
-    expect(surplusOf(counts([effect(row, one)]), counts([effect(row, all)]))).toHaveLength(found);
-  });
+  ])(
+    "flags only real duplication of the effect %j: %i times on one instance, %i on two",
+    (row, one, all, found) => {
+      expect(surplusOf(counts([effect(row, one)]), counts([effect(row, all)]))).toHaveLength(found);
+    },
+  );
 
   test.each([
     ["balance", 80, 1],
     ["balance", 90, 0],
     ["balance", 73, 0],
     ["attempts", 80, 0],
-  ])("%s goes from 100 to 90 with one, and to %i with two", (field, value, found) => {
-    const update = (to: number) =>
-      counts([effect({ id: 100_001, [field]: 100 }, -1), effect({ id: 100_001, [field]: to })]);
-    expect(surplusOf(update(90), update(value))).toHaveLength(found);
-  });
+  ])(
+    "a second instance is flagged only for repeating a debit: %s goes from 100 to %i instead of 90",
+    (field, value, found) => {
+      const update = (to: number) =>
+        counts([effect({ id: 100_001, [field]: 100 }, -1), effect({ id: 100_001, [field]: to })]);
+      expect(surplusOf(update(90), update(value))).toHaveLength(found);
+    },
+  );
 });
 
-test("names the state that statements have used, and no constant, client or property", () => {
+test("variablesIn lists the mutable state that given lines use, but not constants or clients", () => {
   const text = `const seen = new Set(), PRICES = { a: 1 }, redis = new Redis();
     let total = 0;
     export class Carts {

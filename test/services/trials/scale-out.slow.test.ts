@@ -35,7 +35,7 @@ function placeOf(file: string, code: string): string {
   return `${file}:${lines.findIndex((line) => line.includes(code)) + 1}`;
 }
 
-test("finds a push, a logout and a daily job that stay with one instance", async () => {
+test("the scale-out search finds a push, a logout and a daily job that assume a single instance", async () => {
   const { code, text } = await search("./feed.sim.ts", "buggy", "scale-out");
   for (const expected of [
     "3 UNEXPECTED problems",
@@ -48,7 +48,7 @@ test("finds a push, a logout and a daily job that stay with one instance", async
   expect(code).toBe(1);
 });
 
-test("their repaired twin passes without a warning", async () => {
+test("the scale-out search passes the fixed feed service without a warning", async () => {
   const { code, text } = await search("./feed.sim.ts", "fixed", "scale-out");
   expect(text).toMatch(/compared (\d+) of \1 sequences/);
   expect(text).not.toContain("Warning");
@@ -58,14 +58,14 @@ test("their repaired twin passes without a warning", async () => {
 test.runIf(isFull).each([
   ["./feed.sim.ts", true],
   ["./board.sim.ts", false],
-])("whether a run of %s without a scenario has it is %s", async (system, hasIt) => {
+])("a default run of %s includes the scale-out search: %s", async (system, hasIt) => {
   const { text } = await search(system, "fixed", "--seeds", "1..1");
   expect(text).toContain("Looked for:");
   expect(text.includes("Scale-out: compared")).toBe(hasIt);
 });
 
 test.runIf(isFull)(
-  "finds each kind of difference with its line, and no heartbeat, host name or counter",
+  "the scale-out search finds each planted bug with its line, and ignores harmless differences",
   async () => {
     const { code, text } = await search("./board.sim.ts", "buggy", "scale-out");
     for (const expected of [
@@ -86,27 +86,30 @@ test.runIf(isFull)(
   },
 );
 
-test.runIf(isFull)("a finding replays twice alike, and after its repair a cache only warns", async () => {
-  const replay = (...flags: string[]) =>
-    command("replay", "scale-out", "--system", "./board.sim.ts", "--seed", "4", ...flags);
-  expect(await replay("--variant", "buggy", "--twice")).toEqual({
-    code: 1,
-    text: expect.stringContaining("GET /motto shows the change on api-2") as string,
-  });
-  expect(await replay("--variant", "fixed")).toEqual({
-    code: 0,
-    text: expect.stringContaining("The difference lasts between 65 s and 150 s.") as string,
-  });
-});
+test.runIf(isFull)(
+  "a scale-out finding replays repeatably, and after the fix a stale cache is only a warning",
+  async () => {
+    const replay = (...flags: string[]) =>
+      command("replay", "scale-out", "--system", "./board.sim.ts", "--seed", "4", ...flags);
+    expect(await replay("--variant", "buggy", "--twice")).toEqual({
+      code: 1,
+      text: expect.stringContaining("GET /motto shows the change on api-2") as string,
+    });
+    expect(await replay("--variant", "fixed")).toEqual({
+      code: 0,
+      text: expect.stringContaining("The difference lasts between 65 s and 150 s.") as string,
+    });
+  },
+);
 
-test.runIf(isFull)("the repaired service passes", async () => {
+test.runIf(isFull)("the scale-out search passes the fixed board service", async () => {
   const { code, text } = await search("./board.sim.ts", "fixed", "scale-out");
   expect(text).toContain("compared 11 of 11 sequences");
   expect(text).not.toContain("unconfirmed");
   expect(code).toBe(0);
 });
 
-test.runIf(isFull)("operations that never reach the second instance are no pass", async () => {
+test.runIf(isFull)("the scale-out search fails if no operation reaches the second instance", async () => {
   const args = ["--system", "./one-host.sim.ts", "--workers", "1", "--reports", reports];
   const { code, text } = await command("run", "scale-out", ...args);
   expect(text).toContain("a request for api-2 went to api");

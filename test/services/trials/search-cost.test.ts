@@ -39,7 +39,7 @@ async function confirmed(scenario: TrialScenario, routes: Routes) {
   return { pair, ...(await tryAll(routes, catalog, { pairs: [pair] })) };
 }
 
-describe("reads", () => {
+describe("verification reads", () => {
   /** It has a call of its own, so that only its answers show the cache. */
   const cached = (refills: boolean): Routes => ({
     ...base,
@@ -56,7 +56,7 @@ describe("reads", () => {
     },
   });
 
-  test("a race that ends as an order is followed by no read of the stores", async () => {
+  test("no database-backed read is sent after a race whose outcome matches a sequential run", async () => {
     const { pairs, log } = await search("races", appending, { isSearch: true });
     expect(pairs.map(({ orderCount, isSuspect }) => [orderCount, isSuspect])).toEqual([
       [1, false],
@@ -68,13 +68,13 @@ describe("reads", () => {
   test.each([
     ["that a read refills", true, "stale-read"],
     ["that writes keep", false, "wrong-read"],
-  ])("a cache in memory %s is still read", async (_, refills, rule) => {
+  ])("an in-memory cache %s is still checked by reads", async (_, refills, rule) => {
     const { catalog, rules } = await confirmed("races", cached(refills));
     expect(catalog.storedReads).toEqual([]);
     expect(rules).toEqual([rule]);
   });
 
-  test("a cache that the setup has filled is found behind the call for a session", async () => {
+  test("a stale read is found in a cache filled during setup, despite a session lookup", async () => {
     const warm = cached(true);
     const routes: Routes = {
       ...warm,
@@ -86,7 +86,7 @@ describe("reads", () => {
     expect((await confirmed("races", routes)).rules).toEqual(["stale-read"]);
   });
 
-  test("faults that leave all or nothing are followed by one read, and parts by all", async () => {
+  test("skipping reads after all-or-nothing outcomes gives the same results with fewer requests", async () => {
     const routes = { ...twoSteps, "GET /b": listing("b"), "GET /c": listing("a") };
     const searched = await search("partial-failures", routes, { isSearch: true });
     const whole = await tryAll(routes, searched.catalog, { isSearch: true, storedReads: [] });
@@ -95,7 +95,7 @@ describe("reads", () => {
     expect(countOf(searched.log, "GET /c")).toBeLessThan(countOf(whole.log, "GET /c"));
   });
 
-  test("a fault that breaks reads for good is found although nothing is stored", async () => {
+  test("a fault that breaks reads permanently is found even though nothing is stored", async () => {
     const routes: Routes = {
       "GET /a": (handling) => (handling.memory.has("broken") ? Promise.resolve(500) : listing("a")(handling)),
       "POST /a": ({ write, body, memory }) =>
@@ -106,17 +106,20 @@ describe("reads", () => {
   });
 });
 
-describe("confirmation", () => {
+describe("confirmation of suspected failures", () => {
   test.each([
     ["races", counter, "lost-update"],
     ["partial-failures", twoSteps, "part-visible"],
-  ] as const)("a suspect of %s needs one start", async (scenario, routes, rule) => {
-    const { rules, log, findings, pair } = await confirmed(scenario, routes);
-    expect([rules, countOf(log, "reboot")]).toEqual([[rule], 0]);
-    expect(findings[0]?.suspect).toEqual(defined(pair.suspect));
-  });
+  ] as const)(
+    "a suspected failure from the %s search is confirmed without a reboot",
+    async (scenario, routes, rule) => {
+      const { rules, log, findings, pair } = await confirmed(scenario, routes);
+      expect([rules, countOf(log, "reboot")]).toEqual([[rule], 0]);
+      expect(findings[0]?.suspect).toEqual(defined(pair.suspect));
+    },
+  );
 
-  test("a plan whose suspect no longer fails tries the other orders", async () => {
+  test("a plan whose saved interleaving no longer fails tries the other interleavings", async () => {
     const { pair, catalog } = await confirmed("races", counter);
     const suspect = {
       order: { kind: "overlap", first: 0, at: { kind: "gone", nth: 0, holdMs: 9 } },
@@ -125,7 +128,7 @@ describe("confirmation", () => {
     expect(rules).toEqual(["lost-update"]);
   });
 
-  test("a race that only follows earlier trials is not confirmed", async () => {
+  test("a race that depends on state left by earlier attempts stays unconfirmed", async () => {
     const routes: Routes = {
       ...base,
       async "POST /a"(handling) {
@@ -142,7 +145,7 @@ describe("confirmation", () => {
     expect(pairs).toMatchObject([{ isSuspect: false, isUnconfirmed: true }]);
   });
 
-  test("a search describes the first warning of each cause", async () => {
+  test("search mode describes only the first warning of each cause", async () => {
     const routes: Routes = {
       async "POST /a"({ read, write }) {
         const before = await read("a");
@@ -156,7 +159,7 @@ describe("confirmation", () => {
   });
 });
 
-describe("the setup of a service that restarts for each trial", () => {
+describe("the setup of a service that restarts for each attempt", () => {
   const remembering = (isStored: boolean): Routes => ({
     async [SETUP]({ write, memory }) {
       await write({ a: { id: 1, n: 5 } });
@@ -180,7 +183,7 @@ describe("the setup of a service that restarts for each trial", () => {
   });
 });
 
-describe("the order of pairs", () => {
+describe("prioritization of request pairs", () => {
   const other = { calls: [], reads: new Set<string>(), writes: new Set(["a"]) };
   const read = (table: string, body?: string) =>
     call("A#1", "select", { reads: [table], ...(body && { body }) });
@@ -193,11 +196,11 @@ describe("the order of pairs", () => {
     ["has a lock", [locked, write("a")], 1],
     ["reads after its write", [write("a"), read("a")], 0],
     ["reads something else", [read("b"), write("a")], 0],
-  ])("a request that %s", (_, calls, exposure) => {
+  ])("exposureOf scores the race risk of a request that %s", (_, calls, exposure) => {
     expect(exposureOf({ ...other, calls }, other)).toBe(exposure);
   });
 
-  test("a read before a write comes before two writes", async () => {
+  test("a read-then-write request is searched before one with two writes", async () => {
     const catalog = await catalogOf("races", { "POST /b": defined(twoSteps["POST /a"]), ...counter });
     expect(catalog.pairs[0]?.pair.requests).toEqual(["POST /a-1", "POST /a-1"]);
   });

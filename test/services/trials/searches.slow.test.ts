@@ -4,7 +4,7 @@ import type { RequestSource } from "../../../sim/services/workloads/request-sour
 import { defined } from "../../support/defined.ts";
 import { catalogOf, type Handling, listing, type Routes, search, SETUP, sourceOf } from "./scripted-site.ts";
 
-describe("races", () => {
+describe("the race search", () => {
   const counter: Routes = {
     [SETUP]: ({ write }) => write({ a: { id: 1, n: 5 } }),
     "GET /a": listing("a"),
@@ -22,7 +22,7 @@ describe("races", () => {
       [],
       { isSuspect: false, isAccepted: true, races: [{ warned: 1 }] },
     ],
-  ])("a lost update with %j is reported as %j", async (options, expected, first) => {
+  ])("a lost update with the options %j is reported as %j", async (options, expected, first) => {
     const { rules, pairs } = await search("races", counter, options);
     expect(rules).toEqual(expected);
     expect(pairs[0]).toMatchObject(first);
@@ -33,7 +33,7 @@ describe("races", () => {
   test.each([
     { of: "the second", isOfClock: true, expected: [] },
     { of: "the stored rows", isOfClock: false, expected: ["duplicate-value"] },
-  ])("a value that is made of $of, and that two requests share, breaks $expected", async (given) => {
+  ])("a value derived from $of that two requests share violates $expected", async (given) => {
     const { rules } = await search("races", {
       async "POST /a"(handling) {
         const { length } = await handling.read("a");
@@ -47,7 +47,7 @@ describe("races", () => {
     expect(rules).toEqual(given.expected);
   });
 
-  test("a token works twice, although one that is signed in the second of the setup would be the same", async () => {
+  test("a one-time token accepted twice is found, even though tokens signed in one second are equal", async () => {
     async function issue(handling: Handling) {
       const token = signed(handling);
       await handling.write({ a: { token } });
@@ -71,7 +71,7 @@ describe("races", () => {
     expect((await search("races", routes, { source })).rules).toEqual(["both-accepted"]);
   });
 
-  test("a read and a write that do not depend on each other hold", async () => {
+  test("a request whose write does not depend on its read passes", async () => {
     const { rules, pairs } = await search("races", {
       "POST /a": ({ read, write, body }) => read("a").then(() => write({ a: body })),
     });
@@ -79,13 +79,13 @@ describe("races", () => {
   });
 });
 
-describe("partial failures", () => {
+describe("the partial-failure search", () => {
   const service = (handle: Routes[string]): Routes => ({ "GET /a": listing("a", "b"), "POST /a": handle });
   const rulesOf = async (routes: Routes, options?: Parameters<typeof search>[2]) =>
     (await search("partial-failures", routes, options)).rules;
   const inTwoSteps = service(({ write, body }) => write({ a: body }).then(() => write({ b: body })));
 
-  test("one statement holds under each fault, and each is counted", async () => {
+  test("a single-statement write passes under every fault, and each fault is counted", async () => {
     const { rules, pairs } = await search(
       "partial-failures",
       service(({ write, body }) => write({ a: body, b: body })),
@@ -96,17 +96,17 @@ describe("partial failures", () => {
     ).toEqual(["error 1,retry 1,reset 1,retry 1,reset 1,slow 1", "kill 1,SIGTERM 1"]);
   });
 
-  test("two statements leave a part, unless the check is off", async () => {
+  test("a write in two statements is reported as part-visible, unless all-or-none is off", async () => {
     expect(await rulesOf(inTwoSteps)).toEqual(["part-visible"]);
     expect(await rulesOf(inTwoSteps, { settings: { checks: { "all-or-none": "off" } } })).toEqual([]);
   });
 
-  test("a search only nominates", async () => {
+  test("search mode marks suspected failures without reporting findings", async () => {
     const { rules, pairs } = await search("partial-failures", inTwoSteps, { isSearch: true });
     expect([rules, pairs.map(({ isSuspect }) => isSuspect)]).toEqual([[], [true, true, true, false]]);
   });
 
-  test("work after the answer is lost with its call or its process", async () => {
+  test("a write after the response is reported as lost when its call fails or its process dies", async () => {
     const { findings } = await search(
       "partial-failures",
       service(({ write, body, after }) =>
@@ -133,12 +133,12 @@ describe("partial failures", () => {
       (await search("partial-failures", routes)).pairs.find(({ faults }) => faults?.[0]?.fault === "error"),
     );
 
-  test("a job that is retried within minutes has healed", async () => {
+  test("a failed job that is retried within minutes counts as healed", async () => {
     const pair = await atJob(withJob(200_000, () => ({ id: "one" })));
     expect(pair).toMatchObject({ isSuspect: false, hasHealed: true, orderCount: 4 });
   });
 
-  test("a job that seems done is waited for, since it may run again", async () => {
+  test("a job that seems done but runs again later is reported as stored-twice", async () => {
     expect(await rulesOf(withJob(60_000, (body) => body))).toContain("stored-twice");
   });
 
@@ -146,38 +146,44 @@ describe("partial failures", () => {
     { call: "that the service needs", isNeeded: true, critical: [], isExact: true },
     { call: "that it does without", isNeeded: false, critical: [], isExact: false },
     { call: "that the machine file names", isNeeded: false, critical: ["POST /x"], isExact: true },
-  ])("a call with a quantity $call must be exact: $isExact", async ({ isNeeded, critical, isExact }) => {
-    async function order({ write, post, body }: Handling): Promise<void> {
-      await post("/x", { n: 5 }).catch((error: unknown) => {
-        if (isNeeded) throw error;
-      });
-      await write({ a: body });
-    }
-    const rules = await rulesOf({ "POST /a": order }, { settings: { partialFailures: { critical } } });
-    expect(rules.includes("paid-in-part")).toBe(isExact);
-  });
+  ])(
+    "an outgoing call with a quantity $call is treated as a payment: $isExact",
+    async ({ isNeeded, critical, isExact }) => {
+      async function order({ write, post, body }: Handling): Promise<void> {
+        await post("/x", { n: 5 }).catch((error: unknown) => {
+          if (isNeeded) throw error;
+        });
+        await write({ a: body });
+      }
+      const rules = await rulesOf({ "POST /a": order }, { settings: { partialFailures: { critical } } });
+      expect(rules.includes("paid-in-part")).toBe(isExact);
+    },
+  );
 
   test.each([
     { uses: "stores it", keyOf: (key: string) => key, identity: "key" },
     { uses: "stores a hash of it", keyOf: (key: string) => `hash-${key.length}`, identity: "key" },
     { uses: "does not read it", keyOf: () => undefined, identity: undefined },
-  ])("a request gets an idempotency key if the service $uses: $identity", async ({ keyOf, identity }) => {
-    const routes = service(async ({ read, write, body, key }) => {
-      const own = key && keyOf(key);
-      if (own === undefined || !(await read("a")).some((row) => row["own"] === own))
-        await write({ a: { ...body, own: own ?? null } });
-    });
-    const { pairs } = await catalogOf("partial-failures", routes);
-    expect(new Set(pairs.map(({ pair }) => pair.identity))).toEqual(new Set([identity]));
-    expect(pairs.some(({ pair }) => pair.fault?.kind === "repeat")).toBe(identity !== undefined);
-  });
+  ])(
+    "a request is retried with an idempotency key if the service $uses: $identity",
+    async ({ keyOf, identity }) => {
+      const routes = service(async ({ read, write, body, key }) => {
+        const own = key && keyOf(key);
+        if (own === undefined || !(await read("a")).some((row) => row["own"] === own))
+          await write({ a: { ...body, own: own ?? null } });
+      });
+      const { pairs } = await catalogOf("partial-failures", routes);
+      expect(new Set(pairs.map(({ pair }) => pair.identity))).toEqual(new Set([identity]));
+      expect(pairs.some(({ pair }) => pair.fault?.kind === "repeat")).toBe(identity !== undefined);
+    },
+  );
 
   test.each([
     [1, true, []],
     [1, false, ["older-event-wins"]],
     ["2031-01-01T00:00:00.000Z", true, []],
   ])(
-    "events from %j on, with a check of their order (%s), break %j",
+    "reordered events starting at sequence %j (order checked: %s) violate %j",
     async (sequence, isChecked, expected) => {
       const routes: Routes = {
         "GET /a": listing("a"),
@@ -199,7 +205,7 @@ describe("partial failures", () => {
     },
   );
 
-  test("events whose sequence number is inside a list are delivered in the wrong order too", async () => {
+  test("events are also reordered if their sequence number is inside an array", async () => {
     const routes: Routes = {
       "GET /a": listing("a"),
       "POST /e": ({ write, body }) => write({ a: { ...body, id: "one" } }),
@@ -212,7 +218,7 @@ describe("partial failures", () => {
     expect(catalog.pairs.map(({ pair }) => pair.fault?.kind)).toContain("reorder");
   });
 
-  test("what a request creates is read by its own id", async () => {
+  test("the verification reads include the resource that the request itself creates", async () => {
     const routes = { "GET /a": listing("a"), a: defined(inTwoSteps["POST /a"]) };
     const source: RequestSource = {
       ...sourceOf(routes),
@@ -233,18 +239,21 @@ describe("partial failures", () => {
   test.each([
     [true, "leftover"],
     [false, "rest-never-comes"],
-  ])("if the service does without a second write (%s), a kill before it is %s", async (isOptional, rule) => {
-    const { findings } = await search("partial-failures", {
-      async "POST /a"({ read, write, body }) {
-        if ((await read("a")).length > 0) return 409;
-        await write({ a: body });
-        return write({ b: body }).catch(() => (isOptional ? 200 : 500));
-      },
-    });
-    expect(defined(findings.at(-1)).rule).toBe(rule);
-  });
+  ])(
+    "with an optional second write (%s), a kill before that write is reported as %s",
+    async (isOptional, rule) => {
+      const { findings } = await search("partial-failures", {
+        async "POST /a"({ read, write, body }) {
+          if ((await read("a")).length > 0) return 409;
+          await write({ a: body });
+          return write({ b: body }).catch(() => (isOptional ? 200 : 500));
+        },
+      });
+      expect(defined(findings.at(-1)).rule).toBe(rule);
+    },
+  );
 
-  test("a read that each request makes gets faults in two of them", async () => {
+  test("a read common to all routes gets faults in only two of them", async () => {
     const guarded =
       (table: string): Routes[string] =>
       ({ read, write }) =>
@@ -255,7 +264,7 @@ describe("partial failures", () => {
   });
 });
 
-describe("what a catalog and a search make of unusual services", () => {
+describe("searches on unusual services", () => {
   const adding: Routes[string] = ({ write, body }) => write({ a: body });
   const remembering: Routes = {
     "GET /a": ({ memory }) => Promise.resolve({ n: memory.get("n") ?? 0 }),
@@ -266,12 +275,12 @@ describe("what a catalog and a search make of unusual services", () => {
     },
   };
 
-  test("state in memory is compared by reads, from a new start each time", async () => {
+  test("a lost update in memory is found through reads, with a restart before each attempt", async () => {
     const { rules, catalog } = await search("races", remembering);
     expect([rules, catalog.pairs[0]?.pair.restarts]).toEqual([["lost-update"], true]);
   });
 
-  test("the machine file may name the webhooks, and then nothing else is one", async () => {
+  test("only the routes in partialFailures.webhooks are redelivered when that setting is given", async () => {
     const routes = { "POST /a": adding, "POST /hooks": adding };
     const { pairs, notes } = await catalogOf("partial-failures", routes, {
       settings: { partialFailures: { webhooks: ["POST /a"] } },
@@ -288,17 +297,20 @@ describe("what a catalog and a search make of unusual services", () => {
     [{}, 1],
     [{ critical: ["POST /x"] }, 0],
     [{ ignore: ["POST /y"] }, 1],
-  ])("with %j, %i note lists a call without a quantity", async (partialFailures, count) => {
-    const routes: Routes = {
-      "POST /a": ({ post, write, body }) => post("/x", body).then(() => write({ a: body })),
-    };
-    const { notes } = await catalogOf("partial-failures", routes, { settings: { partialFailures } });
-    expect(
-      notes.filter((note) => note.startsWith("these provider calls were not recognized as critical")),
-    ).toHaveLength(count);
-  });
+  ])(
+    "with the settings %j, %i note lists an outgoing call not recognized as critical",
+    async (partialFailures, count) => {
+      const routes: Routes = {
+        "POST /a": ({ post, write, body }) => post("/x", body).then(() => write({ a: body })),
+      };
+      const { notes } = await catalogOf("partial-failures", routes, { settings: { partialFailures } });
+      expect(
+        notes.filter((note) => note.startsWith("these provider calls were not recognized as critical")),
+      ).toHaveLength(count);
+    },
+  );
 
-  test("a refusal that stores something is tried for races, and gets no faults", async () => {
+  test("a rejected request that writes data is searched for races, but gets no faults", async () => {
     const routes: Routes = {
       "POST /a": adding,
       "POST /b": ({ read, write }) =>
@@ -314,7 +326,7 @@ describe("what a catalog and a search make of unusual services", () => {
     expect([...new Set(faults.pairs.map(({ pair }) => pair.requests[0]))]).toEqual(["POST /a-1"]);
   });
 
-  test("a step of the sign-in is listed only by the search that does not try it", async () => {
+  test('a sign-in step is noted as "tried only for races" by the partial-failure search alone', async () => {
     const routes: Routes = {
       "POST /a": adding,
       "POST /b": ({ read, write }) => read("b").then(() => write({ b: {} })),
@@ -326,7 +338,7 @@ describe("what a catalog and a search make of unusual services", () => {
     );
   });
 
-  test("a refused request of a needed setup stops the search", async () => {
+  test("a rejected setup request stops the search only if the setup is required", async () => {
     const routes: Routes = { [SETUP]: () => Promise.resolve(403), "POST /a": adding };
     await expect(
       catalogOf("races", routes, { source: { ...sourceOf(routes), needsSetup: true } }),
@@ -334,7 +346,7 @@ describe("what a catalog and a search make of unusual services", () => {
     expect((await catalogOf("races", routes)).setup).toEqual([]);
   });
 
-  test("a write that the answer does not wait for is lost with its call", async () => {
+  test("an unawaited write that fails is reported as acknowledged-but-lost", async () => {
     const { rules } = await search("partial-failures", {
       "GET /a": listing("a"),
       "POST /a": (handling) => Promise.resolve(void adding(handling).catch(() => {})),
@@ -345,7 +357,7 @@ describe("what a catalog and a search make of unusual services", () => {
   test.each([
     [false, ["reads-fail"]],
     [true, []],
-  ])("reads that fail after a fault, and without one (%s), break %j", async (isAlways, expected) => {
+  ])("reads that fail after a fault (also without the fault: %s) violate %j", async (isAlways, expected) => {
     const { rules } = await search("partial-failures", {
       async "GET /a"({ read, memory }) {
         const rows = await read("a");

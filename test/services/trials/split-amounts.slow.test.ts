@@ -80,7 +80,7 @@ test.each([
   ],
   ["a ledger row without its debit", [ledger, debit], 5],
   ["a lost ledger row beside a best-effort total", [debit, caught(total), ledger], 5],
-])("%s fails", async (_, steps, sent) => {
+])("%s is reported as amounts-in-part", async (_, steps, sent) => {
   expect(await rulesOf(steps, sent)).toContain("amounts-in-part");
 });
 
@@ -88,11 +88,11 @@ test("a debit that is stored together with its ledger row passes", async () => {
   expect(await rulesOf([atomicDebit], 5)).toEqual([]);
 });
 
-test("a counter beside a row with a quantity of 1 is no balance", async () => {
+test("a counter next to a row with a quantity of 1 is not mistaken for a balance", async () => {
   expect(await rulesOf([counter, ledger], 1)).toEqual(["leftover"]);
 });
 
-test("a ledger that many routes write is not taken for a log", async () => {
+test("a ledger that many routes write is not mistaken for a log", async () => {
   expect(await rulesOf([debit, ledger], 5, 4)).toContain("amounts-in-part");
 });
 

@@ -18,7 +18,7 @@ const rows = (table: string, ...stored: string[]): Rows => ({
 const taken = (snapshot: Snapshot): string[] =>
   snapshot.take().map(({ table, place, stored, count }) => `${table} ${place} ${stored} ${count}`);
 
-test("equal rows add up, but not across tables or machines", () => {
+test("netOf sums the counts of equal rows, but not across tables or machines", () => {
   const effect = (value: number, count: number, rest = {}): Effect => ({
     machine: "m",
     table: "t",
@@ -34,7 +34,7 @@ test("equal rows add up, but not across tables or machines", () => {
   ]);
 });
 
-test("a snapshot reports each change once, and describes a lost row as it was", () => {
+test("Snapshot reports each change once, and describes a removed row by its old state", () => {
   const snapshot = new Snapshot();
   snapshot.update("p", rows("old", "a", "b", "b"));
   snapshot.update("q", rows("old", "c"));
@@ -49,7 +49,7 @@ test("a snapshot reports each change once, and describes a lost row as it was", 
   ]);
 });
 
-test("an undo has a step for each copy of a row", () => {
+test("undoSteps has one entry for each duplicate of a row", () => {
   const snapshot = new Snapshot();
   snapshot.places.set("p", rows("t", "a", "a"));
   snapshot.update("p", rows("t", "b", "b"));
@@ -71,9 +71,11 @@ test.each([
   ["12e45", "12e45"],
   ["007", "007"],
   ["{broken", "{broken"],
-])("the text %s", (text, value) => expect(jsonOrText(text)).toEqual(value));
+])("jsonOrText parses %s only if it is JSON, without losing precision", (text, value) =>
+  expect(jsonOrText(text)).toEqual(value),
+);
 
-test("bytes that are no text become a hash", () => {
+test("contentOf decodes text, and replaces binary data with its hash", () => {
   const [text, ...hashes] = [[0xc3, 0xa4], [0xff], [0x61, 0]].map((bytes) => contentOf(Buffer.from(bytes)));
   expect([text, new Set(hashes).size]).toEqual(["ä", 2]);
   for (const hash of hashes) expect(hash).toMatch(/^sha256:[\da-f]{32}$/);
@@ -85,9 +87,9 @@ test.each([
   ["order-17", "order-*"],
   ["sess:abcdefghijklmnopqrst", "sess:*"],
   ["settings", "settings"],
-])("the pattern of %s is %s", (name, pattern) => expect(patternOf(name)).toBe(pattern));
+])("patternOf generalizes the key %s to %s", (name, pattern) => expect(patternOf(name)).toBe(pattern));
 
-test("each sequence gets a free range above its last id, if its type has room", () => {
+test("createRanges gives each sequence a distinct range above its last id, or null if it does not fit", () => {
   const claim = createRanges();
   const sequences = [
     [0, Infinity],

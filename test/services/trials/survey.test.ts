@@ -30,8 +30,8 @@ const needing =
   async ({ read, write, body }) =>
     (await read(needed)).length === 0 ? status : write({ [table]: body });
 
-describe("a survey", () => {
-  test("finds the chain of requests that one needs, and gives the refusal of the rest", async () => {
+describe("the route survey that precedes a search", () => {
+  test("finds each request's prerequisite requests, and records the status of those always rejected", async () => {
     const { states, refused } = await surveyed({
       "POST /c": needing("b", "c"),
       "POST /b": needing("a", "b"),
@@ -42,7 +42,7 @@ describe("a survey", () => {
     expect([...refused].map(([f, answer]) => [f, answer?.status])).toEqual([["POST /d", 403]]);
   });
 
-  test("tries a request that does nothing again after the one that it undoes", async () => {
+  test("retries a request that had no effect after the request that it depends on", async () => {
     const { states } = await surveyed({
       "POST /b": adding("b"),
       "POST /a": adding("a"),
@@ -55,7 +55,7 @@ describe("a survey", () => {
     [{ resource: 1 }, 1, true],
     [{ user: 2, owner: 2 }, 2, true],
     [{ user: 2, owner: 2 }, 1, false],
-  ])("tries %j with %i users: %s", async (wanted, userCount, isFound) => {
+  ])("finds a request that needs the choice %j with %i users: %s", async (wanted, userCount, isFound) => {
     const routes: Routes = {
       "POST /a": ({ body }) => Promise.resolve(body["style"] !== 2 ? 422 : body["fits"] ? 200 : 404),
     };
@@ -72,15 +72,18 @@ describe("a survey", () => {
     [401, "ignored", false],
     [429, "tries", false],
     [500, "tries", false],
-  ])("keeps a %i that writes to %s, for races: %s", async (status, table, isKept) => {
-    const { survey, runner } = await surveyed({
-      "POST /a": ({ write, body }) => write({ [table]: body }).then(() => status),
-    });
-    expect(survey.operations.map(({ isOnlyForRaces }) => isOnlyForRaces)).toEqual(isKept ? [true] : []);
-    expect([...runner.requester.refusals]).toEqual(isKept ? [["POST /a", status]] : []);
-  });
+  ])(
+    'keeps a %i response that writes to the table "%s" for the race search: %s',
+    async (status, table, isKept) => {
+      const { survey, runner } = await surveyed({
+        "POST /a": ({ write, body }) => write({ [table]: body }).then(() => status),
+      });
+      expect(survey.operations.map(({ isOnlyForRaces }) => isOnlyForRaces)).toEqual(isKept ? [true] : []);
+      expect([...runner.requester.refusals]).toEqual(isKept ? [["POST /a", status]] : []);
+    },
+  );
 
-  test("takes the status that a source expects, and a GET that signs in for a write", async () => {
+  test("accepts an expected 401, and treats a GET that signs in as a write", async () => {
     const routes: Routes = {
       "POST /a": () => Promise.resolve(401),
       "GET /b": adding("b"),
@@ -98,7 +101,7 @@ describe("a survey", () => {
     ]);
   });
 
-  test("sees what stays in memory, by a read or by a refusal", async () => {
+  test("detects in-memory state through a changed read or a rejected repeat", async () => {
     const { survey } = await surveyed({
       "GET /a": ({ memory }) => Promise.resolve({ name: memory.get("shown") ?? null }),
       "POST /shown": ({ memory }) => Promise.resolve(void memory.set("shown", "yes")),
@@ -116,7 +119,7 @@ describe("a survey", () => {
     [1000, "b", 3000],
     [5000, "b", 12_000],
     [1000, "ignored", 0],
-  ])("waits for work after %i ms on %s for %i ms", async (ms, table, settleMs) => {
+  ])('for background work after %i ms on the table "%s", waits %i ms', async (ms, table, settleMs) => {
     const { of, runner } = await surveyed({
       async "POST /a"({ write, after, body }) {
         await write({ a: body });
@@ -142,18 +145,21 @@ describe("a survey", () => {
     [1, 409, ["a", "b"]],
     [3, 429, ["a", "b", "c", "d"]],
     [20, 409, null],
-  ])("with %i seats and then %i, stops before the last: %j", async (seats, status, names) => {
-    const { survey, of } = await surveyed({
-      "POST /a": async ({ read, write, body }) =>
-        (await read("a")).length < seats ? write({ a: body }) : status,
-    });
-    const [limit = null] = await survey.limitsOf(of("POST /a"));
-    expect(
-      limit && [...limit[0].before, limit[0].request, limit[1].request].map(({ input }) => input),
-    ).toEqual(names && names.map((name) => ({ body: { name } })));
-  });
+  ])(
+    "with %i seats and then status %i, finds the requests up to the limit: %j",
+    async (seats, status, names) => {
+      const { survey, of } = await surveyed({
+        "POST /a": async ({ read, write, body }) =>
+          (await read("a")).length < seats ? write({ a: body }) : status,
+      });
+      const [limit = null] = await survey.limitsOf(of("POST /a"));
+      expect(
+        limit && [...limit[0].before, limit[0].request, limit[1].request].map(({ input }) => input),
+      ).toEqual(names && names.map((name) => ({ body: { name } })));
+    },
+  );
 
-  test("does not go to a rate limit that is kept in memory", async () => {
+  test("does not treat an in-memory rate limit as a limit to race", async () => {
     const { survey, of } = await surveyed({
       async "POST /a"({ memory, write, body }) {
         memory.set("count", Number(memory.get("count") ?? 0) + 1);
@@ -167,7 +173,7 @@ describe("a survey", () => {
     [250, 100],
     [250_000, 100_000],
     [25e12, 1e13],
-  ])("reaches a stored limit of %i with requests of %i", async (limit, largest) => {
+  ])("reaches a stored limit of %i with amounts of %i per request", async (limit, largest) => {
     const routes: Routes = {
       async "POST /a"({ read, write, body }) {
         const sum = [body, ...(await read("a"))].reduce((total, { amount }) => total + Number(amount), 0);
@@ -186,7 +192,7 @@ describe("a survey", () => {
     ["a quota in the same row", 137, () => 1, 39],
     ["a stock that falls by one", 30, () => -1, 29],
     ["a balance with a cap on each payout", 2550, (amount: number) => -amount, 24],
-  ])("reaches the distant limit of %s", async (_, start, stepOf, countBefore) => {
+  ])("repeats a request up to the distant limit of %s", async (_, start, stepOf, countBefore) => {
     const routes: Routes = {
       "POST /open": ({ write }) => write({ a: { id: 1, n: start, m: 177 } }),
       async "POST /a"({ read, write, body }) {
@@ -205,7 +211,7 @@ describe("a survey", () => {
     expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
   });
 
-  test("sends no huge amount to a request that does work for each unit", async () => {
+  test("caps the amount at 100 for a request whose work grows with the amount", async () => {
     let largest = 0;
     const routes: Routes = {
       "POST /a"({ write, body }) {
@@ -220,7 +226,7 @@ describe("a survey", () => {
     expect([await survey.limitsOf(of("POST /a")), largest]).toEqual([[], 100]);
   });
 
-  test("follows a write with the reads of its tables, then with those without a call", async () => {
+  test("verifies a write with reads of its tables first, then with reads that query no database", async () => {
     const { survey, of } = await surveyed({
       "GET /memory": listing(),
       "GET /other": listing("b"),
@@ -233,8 +239,8 @@ describe("a survey", () => {
   });
 });
 
-describe("a catalog", () => {
-  test("gives a pair the part of the setup that it needs", async () => {
+describe("the catalog of cases to search", () => {
+  test("gives each case only the setup requests that it needs", async () => {
     const routes: Routes = {
       [LOG_IN]: listing(),
       parent: adding("parents"),
@@ -258,7 +264,7 @@ describe("a catalog", () => {
     expect(defined(pairs[0]).setup).toEqual([`${LOG_IN}-1`, "POST /fill-1", "parent-1", "child-1"]);
   });
 
-  test("leaves out a table that changes while the service is idle, unless it is to be compared", async () => {
+  test("ignores a table that changes while the service is idle, unless races.compare names it", async () => {
     const routes: Routes = {
       "POST /setup": ({ after, write }) => Promise.resolve(after(10_000, () => write({ beats: {} }))),
       "POST /a": adding("a"),
@@ -268,7 +274,7 @@ describe("a catalog", () => {
     expect([await ignored([]), await ignored(["Beats"])]).toEqual([["beats"], []]);
   });
 
-  test("lists what is not tried, with the reason", async () => {
+  test("lists the skipped routes with the reason", async () => {
     const routes: Routes = {
       "POST /a": adding("a"),
       "POST /b": () => Promise.resolve(403),
@@ -293,7 +299,7 @@ describe("a catalog", () => {
     );
   });
 
-  test("is refused if no request is accepted", async () => {
+  test("fails with the HTTP status if no request is accepted", async () => {
     await expect(catalogOf("races", { "POST /a": () => Promise.resolve(403) })).rejects.toThrow("HTTP 403");
   });
 });

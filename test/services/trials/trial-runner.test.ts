@@ -38,7 +38,7 @@ async function opened(routes = ROUTES) {
   return { site, runner, observe, tables: () => site.stored().map(({ table }) => table) };
 }
 
-test("a trial is undone with what its reads store, back to the setup and what has followed it", async () => {
+test("TrialRunner undoes an attempt's writes, including those of its reads, but keeps the setup", async () => {
   const { runner, observe, tables } = await opened();
   await runner.keep(OTHER);
   await runner.keep(REFUSED);
@@ -53,12 +53,15 @@ test("a trial is undone with what its reads store, back to the setup and what ha
   expect(tables()).toEqual(["b", "b"]);
 });
 
-test.each([true, false])("programs restart unless the undo has worked: %s", async (isUndone) => {
-  const { runner, observe } = await opened();
-  runner.effects.undo = () => Promise.resolve(isUndone);
-  await observe([REMEMBER]);
-  expect((await observe([REMEMBER])).answers[0]?.body).toEqual({ count: isUndone ? 2 : 1 });
-});
+test.each([true, false])(
+  "TrialRunner restarts programs only if the undo failed (undo succeeded: %s)",
+  async (isUndone) => {
+    const { runner, observe } = await opened();
+    runner.effects.undo = () => Promise.resolve(isUndone);
+    await observe([REMEMBER]);
+    expect((await observe([REMEMBER])).answers[0]?.body).toEqual({ count: isUndone ? 2 : 1 });
+  },
+);
 
 const held = (kind: string, nth: number) => ({ kind, nth, holdMs: 50 });
 
@@ -71,12 +74,12 @@ test.each<[Order, number[], boolean]>([
   [{ kind: "overlap", first: 0, at: 20 }, [0, 1], true],
   [{ kind: "delay", at: held("upsert a", 0) }, [0], true],
   [{ kind: "burst", count: 3 }, [0, 0, 0], true],
-])("the order %j stores %j", async (order, counts, isAsOrdered) => {
+])("the interleaving %j stores the counts %j", async (order, counts, isAsOrdered) => {
   const seen = await (await opened()).observe([ADD, ADD], { order });
   expect([seen.effects.map(({ row }) => row["n"]), seen.isAsOrdered]).toEqual([counts, isAsOrdered]);
 });
 
-test("a sequence may end at a refusal", async () => {
+test("with endsAtRefusal, a sequence stops at the first rejected request", async () => {
   const { observe } = await opened();
   const statuses = async (endsAtRefusal: boolean) =>
     (await observe([ADD, REFUSED, ADD], { endsAtRefusal })).answers.map((answer) => answer?.status);
@@ -84,7 +87,7 @@ test("a sequence may end at a refusal", async () => {
   expect(await statuses(false)).toEqual([200, 409, 200]);
 });
 
-test("rows that a trial deletes are gone before its reads, and are undone once", async () => {
+test("the deletes option removes rows before the reads, and the undo leaves no rows", async () => {
   const { observe, tables } = await opened();
   const { reads } = await observe([ADD, OTHER], { reads: [LIST], deletes: "a" });
   expect([reads[0]?.body, tables()]).toEqual([{ a: [] }, []]);
@@ -95,12 +98,12 @@ test.each([
   [400, false],
   [{ error: "no" }, false],
   [{ name: "a", error: "of a job" }, true],
-])("the answer %j is accepted: %s", async (result, isAccepted) => {
+])("the response %j counts as accepted: %s", async (result, isAccepted) => {
   const { observe } = await opened({ "POST /a": () => Promise.resolve(result) });
   expect((await observe([ADD])).answers[0]).toMatchObject({ isAccepted, tookMs: 2, isTimedOut: false });
 });
 
-test("calls that follow the answer without a pause are waited for", async () => {
+test("TrialRunner waits for back-to-back calls that follow the response", async () => {
   const { observe } = await opened({
     "POST /a": ({ after, write }) =>
       Promise.resolve(
@@ -112,7 +115,7 @@ test("calls that follow the answer without a pause are waited for", async () => 
   expect((await observe([ADD])).effects).toHaveLength(20);
 });
 
-test("an open trial keeps what reads store apart, and undoes it too", async () => {
+test("OpenTrial excludes the writes of reads from its effects, but still undoes them", async () => {
   const { runner, tables } = await opened();
   const trial = new OpenTrial(runner);
   await trial.answerTo(trial.send(ADD));
@@ -123,7 +126,7 @@ test("an open trial keeps what reads store apart, and undoes it too", async () =
   expect(tables()).toEqual([]);
 });
 
-test("a key of Redis that a read fills is the read's, though its pattern is no name of a call", async () => {
+test("OpenTrial attributes a Redis key to the read that filled it, despite the id in its name", async () => {
   const { site, runner } = await opened();
   site.calls.listen((call) => {
     if (call.to === "db")
@@ -134,7 +137,7 @@ test("a key of Redis that a read fills is the read's, though its pattern is no n
   expect((await trial.look([])).effects).toEqual([]);
 });
 
-test("an open trial sees the state after each write", async () => {
+test("OpenTrial.stepThrough returns the state after each write", async () => {
   const { runner } = await opened({
     async "POST /a"({ write }) {
       for (const state of ["open", "done"]) await write({ a: { id: 1, state } });
@@ -144,7 +147,7 @@ test("an open trial sees the state after each write", async () => {
   expect(steps.map(({ effects }) => effects.map(({ row }) => row["state"]))).toEqual([["open"], ["done"]]);
 });
 
-test("values that differ after a restart are reported as they were at first", async () => {
+test("values regenerated after a restart are mapped back to their original values", async () => {
   let startCount = 0;
   const { runner, observe } = await opened({
     "POST /b": ({ write }) => write({ b: { token: `token-of-start-${++startCount}` } }),
@@ -158,7 +161,7 @@ test("values that differ after a restart are reported as they were at first", as
   expect([startCount, effects[0]?.row, reads[0]?.body]).toEqual([2, row, { a: [row] }]);
 });
 
-test("after a crash nothing is read, and the programs restart", async () => {
+test("after a crash TrialRunner skips the reads and restarts the programs", async () => {
   const endings: ProgramEnding[] = [];
   const { site, observe } = await opened({
     ...ROUTES,
@@ -175,13 +178,13 @@ test("after a crash nothing is read, and the programs restart", async () => {
   expect(await observe([REMEMBER])).toMatchObject({ crash: null, answers: [{ body: { count: 1 } }] });
 });
 
-test("a system that never listens is not ready", async () => {
+test("TrialRunner.open rejects if the service never listens", async () => {
   await expect(TrialRunner.open({ ...scriptedSite({}), isListening: () => false }, 0)).rejects.toThrow(
     "api did not start listening",
   );
 });
 
-test("a trial may wait for the next second, after the setup or from now", async () => {
+test("inSecondAfter delays an attempt to the next clock second after the setup or after now", async () => {
   const { runner, observe } = await opened({
     ...ROUTES,
     "GET /a": ({ nowMs }) => Promise.resolve([Math.floor(nowMs() / 1000)]),
@@ -194,7 +197,7 @@ test("a trial may wait for the next second, after the setup or from now", async 
 });
 
 test.each([true, false])(
-  "after an open trial, a refused setup or another state, programs restart unless the undo has worked: %s",
+  "ending an attempt, a rejected setup or a state change restarts unless undo succeeds (%s)",
   async (isUndone) => {
     const steps = [
       (runner: TrialRunner) => new OpenTrial(runner).end(),
@@ -214,7 +217,7 @@ test.each([true, false])(
 test.each([
   [true, 2],
   [false, 0],
-])("a trial that warms up (%s) sends %i reads first", async (warmsUp, count) => {
+])("an attempt with warm-up (%s) sends %i reads first", async (warmsUp, count) => {
   const { effects } = await (await opened()).observe([LIST], { warmsUpWith: warmsUp ? VISIT : undefined });
   expect(effects).toHaveLength(count);
 });

@@ -9,7 +9,7 @@ function search(scenario: string, variant: string, ...flags: string[]) {
 }
 
 // This test comes first, because a survey that is already on disk is used whole.
-test("--fail-fast reports a first pair before the others are listed, and says so", async () => {
+test("--fail-fast stops at the first failing request pair, and marks the report as partial", async () => {
   const { code, stdout } = await search("races", "buggy", "--fail-fast");
   expect(code).toBe(1);
   expect(stdout).toContain("--seed 1");
@@ -27,15 +27,18 @@ test.each([
     finding: "POST /redeem leaves only a part of its effect (redeemed), and a retry gets 409.",
     complete: /^Partial failures: tried ([1-9]\d*) of \1 faults/m,
   },
-])("$scenario finds a bug, and nothing after its repair", async ({ scenario, finding, complete }) => {
-  const buggy = await search(scenario, "buggy", "--fail-fast");
-  expect(buggy.stdout.replaceAll(/\s+/g, " ")).toContain(finding);
-  expect(buggy.code).toBe(1);
+])(
+  "the $scenario search finds the planted bug, and nothing in the fixed variant",
+  async ({ scenario, finding, complete }) => {
+    const buggy = await search(scenario, "buggy", "--fail-fast");
+    expect(buggy.stdout.replaceAll(/\s+/g, " ")).toContain(finding);
+    expect(buggy.code).toBe(1);
 
-  // No first pair fails here, so the whole search follows.
-  const fixed = await search(scenario, "fixed", "--fail-fast");
-  expect(fixed.stdout).toMatch(complete);
-  expect(fixed.stdout).toMatch(new RegExp(`^${scenario} +fixed +\\d+ +clean$`, "m"));
-  expect(fixed.stdout).not.toContain("Warning");
-  expect(fixed.code).toBe(0);
-});
+    // No first pair fails here, so the whole search follows.
+    const fixed = await search(scenario, "fixed", "--fail-fast");
+    expect(fixed.stdout).toMatch(complete);
+    expect(fixed.stdout).toMatch(new RegExp(`^${scenario} +fixed +\\d+ +clean$`, "m"));
+    expect(fixed.stdout).not.toContain("Warning");
+    expect(fixed.code).toBe(0);
+  },
+);

@@ -44,7 +44,7 @@ test.each([
   });
 });
 
-test("a booking is named as not raced if no overlapping time is accepted", async () => {
+test("a booking is reported as not raced if no overlapping time is accepted", async () => {
   const routes = bookings((time) => ["10:00", "12:00"].includes(time));
   expect(await racesOf(routes, { "POST /bookings": { starts: "10:00", ends: "12:00" } })).toEqual({
     causes: [],
@@ -67,19 +67,19 @@ function namesOf(isValid: (name: string) => boolean) {
   );
 }
 
-test("two routes that check each other's table are raced for one name", async () => {
+test("two routes that check each other's table are raced with the same name", async () => {
   const { causes } = await namesOf(() => true);
   expect(causes).toEqual([expect.stringMatching(/^both-accepted: (?:handles|orgs)/)]);
 });
 
-test("two routes with one namespace are named as not raced if they accept no common name", async () => {
+test("two routes that share a namespace are reported as not raced if they accept no common name", async () => {
   expect(await namesOf((name) => ["ally", "acme"].includes(name))).toEqual({
     causes: [],
     unraced: ["no name was accepted by both it and POST /orgs"],
   });
 });
 
-test("a request is held after a read that follows its own uncommitted insert", () => {
+test("a request is paused after a read that follows its own uncommitted insert", () => {
   const inTransaction = (kind: string, reads: string[], writes: string[]) => {
     const usual = call("A#1", kind);
     return { ...usual, transaction: "1", request: { ...usual.request, kind, access: { reads, writes } } };
@@ -116,29 +116,35 @@ const INVOICES: Routes = {
 test.each([
   [["invoices", "lines"], ["other-state: invoices.total"]],
   [["lines"], []],
-])("a total that misses a line, with a read of %j, gives the failures %j", async (tables, failures) => {
-  const { causes } = await racesOf({ ...INVOICES, "GET /invoice": listing(...tables) });
-  expect(causes).toEqual(failures);
-});
+])(
+  "an invoice total that misses a line, with a read of %j, gives the failures %j",
+  async (tables, failures) => {
+    const { causes } = await racesOf({ ...INVOICES, "GET /invoice": listing(...tables) });
+    expect(causes).toEqual(failures);
+  },
+);
 
 test.each([
   ["keeps its session", false, ["other-state: sessions"]],
   ["checks the password again", true, []],
-])("a login that overlaps a change of the password and %s", async (_, checksAgain, failures) => {
-  const { causes } = await racesOf({
-    [SETUP]: ({ write }) => write({ users: { id: 1, password: "old" } }),
-    async "POST /login"({ find, insert, remove }) {
-      if (!(await find("users", { password: "old" }))) return 401;
-      await insert("sessions", { user: 1 });
-      if (!checksAgain || (await find("users", { password: "old" }))) return 200;
-      await remove("sessions", { user: 1 });
-      return 401;
-    },
-    async "POST /password"({ read, swap, remove }) {
-      await read("sessions");
-      if (!(await swap("users", { password: "old" }, { password: "new" }))) return 403;
-      return remove("sessions", { user: 1 });
-    },
-  });
-  expect(causes).toEqual(failures);
-});
+])(
+  "a login racing a password change fails only if its session survives: a login that %s",
+  async (_, checksAgain, failures) => {
+    const { causes } = await racesOf({
+      [SETUP]: ({ write }) => write({ users: { id: 1, password: "old" } }),
+      async "POST /login"({ find, insert, remove }) {
+        if (!(await find("users", { password: "old" }))) return 401;
+        await insert("sessions", { user: 1 });
+        if (!checksAgain || (await find("users", { password: "old" }))) return 200;
+        await remove("sessions", { user: 1 });
+        return 401;
+      },
+      async "POST /password"({ read, swap, remove }) {
+        await read("sessions");
+        if (!(await swap("users", { password: "old" }, { password: "new" }))) return 403;
+        return remove("sessions", { user: 1 });
+      },
+    });
+    expect(causes).toEqual(failures);
+  },
+);

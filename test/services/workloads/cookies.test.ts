@@ -33,7 +33,7 @@ test.each<[set: string[], target: string, sent: string]>([
   [["a=1; Path=/", "a=x; Path=/; Expires=Thu, 31 Dec 2026 00:00:00 GMT"], "/", ""],
   [["a=1; Path=/; Expires=Thu, 31 Dec 2026 00:00:00 GMT; Max-Age=060"], "/", "a=1"],
   [["a=b=c; Path=/; Expires=Sat, 02 Jan 2027 00:00:00 GMT", "Secure; Path=/"], "/", "a=b=c"],
-])("after %j, a request to %s carries %j", (set, target, sent) => {
+])("after Set-Cookie %j, a request to %s carries %j", (set, target, sent) => {
   const jar: CookieJar = new Map();
   keepCookies(jar, setting(...set), "/api/auth/login?next=/a/b");
   expect(cookieHeader(jar, target)).toBe(sent);
@@ -46,21 +46,21 @@ const call = {
   fetch: async () => Response.json({ token: "t" }, { headers: setting(...SESSIONS, "all=1") }),
 };
 
-test("passwordLogin sends a cookie below its path, and one without a path everywhere", async () => {
+test("passwordLogin sends a cookie only under its path, and one without a path everywhere", async () => {
   const login = passwordLogin({ signIn: ["/auth/login", {}], header: "cookie: jwt=*" });
   const headers = await credentialsOf(login, call);
   expect(headersFor(headers, "/shop/cart")).toEqual({ cookie: "sid=shop; all=1; jwt=t" });
   expect(headersFor(headers, "/notes")).toEqual({ cookie: "all=1; jwt=t" });
 });
 
-test("what passwordLogin returns is plain headers to a function that changes them", async () => {
+test("passwordLogin returns plain headers that a wrapper can modify", async () => {
   const headers = await passwordLogin({ signIn: ["/login", {}] })(call);
   expect(new Headers(headers).get("cookie")).toBe("sid=shop; sid=admin; all=1");
   const changed = await credentialsOf(() => Object.assign(headers, { cookie: "own=1" }), call);
   expect(headersFor(changed, "/shop")).toEqual({ authorization: "Bearer t", cookie: "own=1" });
 });
 
-test("the replay of a recording sends each cookie below its path", async () => {
+test("replaying a recording sends each cookie only under its path", async () => {
   const paths = ["/login", "/shop/cart", "/admin/users", "/notes"];
   const steps = parseScript(`requests:\n${paths.map((path) => `  - request: GET ${path}\n`).join("")}`);
   const templates = new Map(steps.map((step) => [step.name, templateOf(step)]));

@@ -59,27 +59,30 @@ async function requestOf(message: IncomingMessage): Promise<RecordedRequest> {
   };
 }
 
-test.each(sampled(SCRIPTS, 3))("%s", async (_, script) => {
-  const arrived: RecordedRequest[] = [];
-  const server = createServer((message, response) => {
-    void requestOf(message)
-      .then((request) => arrived.push(request))
-      .finally(() => response.end());
-  }).listen(0, "127.0.0.1");
-  onTestFinished(() => void server.close());
-  await once(server, "listening");
-  const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const cwd = writeProject({ ...FILES, "script.sh": `B=${base}\n${script}` });
+test.each(sampled(SCRIPTS, 3))(
+  "the curl reader finds the same requests as real bash and curl send: %s",
+  async (_, script) => {
+    const arrived: RecordedRequest[] = [];
+    const server = createServer((message, response) => {
+      void requestOf(message)
+        .then((request) => arrived.push(request))
+        .finally(() => response.end());
+    }).listen(0, "127.0.0.1");
+    onTestFinished(() => void server.close());
+    await once(server, "listening");
+    const base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+    const cwd = writeProject({ ...FILES, "script.sh": `B=${base}\n${script}` });
 
-  const [read, leftOut]: [RecordedRequest[], string[]] = [[], []];
-  await readRecording(
-    join(cwd, "script.sh"),
-    "script.sh",
-    (request) => read.push({ ...request, body: request.body ?? "" }),
-    (problem) => leftOut.push(problem),
-  );
-  // Without the proxies and the .curlrc of this computer.
-  await promisify(execFile)("bash", ["script.sh"], { cwd, env: { PATH: process.env["PATH"], HOME: cwd } });
-  expect(arrived.length).toBeGreaterThan(1);
-  expect({ requests: read, leftOut }).toEqual({ requests: arrived, leftOut: [] });
-});
+    const [read, leftOut]: [RecordedRequest[], string[]] = [[], []];
+    await readRecording(
+      join(cwd, "script.sh"),
+      "script.sh",
+      (request) => read.push({ ...request, body: request.body ?? "" }),
+      (problem) => leftOut.push(problem),
+    );
+    // Without the proxies and the .curlrc of this computer.
+    await promisify(execFile)("bash", ["script.sh"], { cwd, env: { PATH: process.env["PATH"], HOME: cwd } });
+    expect(arrived.length).toBeGreaterThan(1);
+    expect({ requests: read, leftOut }).toEqual({ requests: arrived, leftOut: [] });
+  },
+);

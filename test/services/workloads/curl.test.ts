@@ -46,11 +46,11 @@ test.each([
     `$Base = "http://a"\n$body = @' \n${BODY}\n'@\n$r = (& curl.exe -X PUT "$base/n" --json $body) | ConvertFrom-Json`,
   ],
   ["PowerShell, with a pipe", `$b='${BODY}'; $b | curl.exe -X PUT http://a/n ${TYPE} -d '@-' 2>$null`],
-])("a command is read from %s", (_, text) => {
+])("parseCurl reads a command written with %s", (_, text) => {
   expect(parseCurl(text)).toEqual([NOTE]);
 });
 
-test("what Chrome copies for cmd is what it has sent", () => {
+test('parseCurl recovers any body from Chrome\'s "Copy as cURL (cmd)" quoting', () => {
   const quoted = (text: string): string =>
     `^"${text
       .replaceAll(/[\\"]/g, "\\$&")
@@ -69,7 +69,7 @@ test("what Chrome copies for cmd is what it has sent", () => {
 const urlsOf = (text: string): string[] =>
   readCurl(text).requests.map(({ url }) => url.replaceAll(/\d{15}/g, "?"));
 
-test("where an answer decides, each branch is read, and a loop that waits is read once", () => {
+test("readCurl reads both branches of a response-dependent condition, and a polling loop once", () => {
   const script = `[ -z "$TOKEN" ] && exit 1
     until curl -f "$BASE/health"; do sleep 1; done
     create() { curl -d a=1 http://a/n | jq .id; }
@@ -127,7 +127,7 @@ test.each([
   ["$b = @{ a = 1 } | ConvertTo-Json; curl.exe http://a/b -d $b", "the value of -d comes from"],
   ["$b = 1; Invoke-RestMethod http://a/b", "only curl is read"],
   ["set A=1& for %%i in (1 2) do curl http://a/%%i", "of cmd are not read"],
-])("%j is left out and named, and the other commands are kept", (command, problem) => {
+])("the unsupported command %j is skipped and reported, and the others are kept", (command, problem) => {
   const { requests, leftOut } = readCurl(`curl http://a/first\n${command}\ncurl http://a/last\n`);
   expect(requests.map(({ url }) => url)).toEqual(["http://a/first", "http://a/last"]);
   expect(leftOut).toEqual([expect.stringMatching(/^line 2: /)]);
@@ -135,7 +135,7 @@ test.each([
   expect(leftOut.join()).not.toContain("Hunter2");
 });
 
-test("the notes of a recording name what is left out, in a function also its caller", async () => {
+test("a note on a skipped command inside a function names both its line and the caller's", async () => {
   const script = '[ -d x ] || mkdir x\npost() { curl http://a/b --json "$1"; }\npost @a.json\npost @b.json\n';
   const folder = writeProject({ "s.sh": script, "a.json": '\uFEFF{"isDone":true}' });
   const { steps, notes } = await readScript(join(folder, "s.sh"), { name: "s.sh" });
@@ -145,25 +145,25 @@ test("the notes of a recording name what is left out, in a function also its cal
   ]);
 });
 
-test("a file of headers may have the line ends of Windows", () => {
+test("a headers file may have CRLF line endings", () => {
   const [request] = parseCurl("curl http://a/b -H @headers.txt", () => "X-A: 1\r\nX-B: 2\r\n");
   expect(request).toHaveProperty("headers", { "x-a": "1", "x-b": "2" });
 });
 
-test("a here-document without an end is refused, since it would take the commands after it", () => {
+test("an unterminated here-document is rejected", () => {
   expect(() => readCurl("\ncurl http://a/b -d @- <<END\na=1\n  END\ncurl http://a/c")).toThrow(
     "line 2: no valid shell command",
   );
 });
 
-test("a script without an end is stopped", () => {
+test("an infinite loop is cut off after 1000 passes, and infinite recursion is rejected", () => {
   expect(readCurl("while :; do curl http://a/b; done").leftOut).toEqual([
     "line 1: only 1000 passes of its loop are read",
   ]);
   expect(() => readCurl("f() { f; f; }; f; curl http://a/b")).toThrow("line 1: the script repeats too much");
 });
 
-test("a damaged script is read or refused, and never crashes the reader", () => {
+test("a corrupted script is either parsed or rejected with a WorkloadError", () => {
   const scripts = readFileSync("test/fixtures/recorded/curl-scripts.txt", "utf8")
     .split(/^### .*/m)
     .slice(1);

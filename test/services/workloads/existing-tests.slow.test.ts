@@ -5,7 +5,7 @@ import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();
 
-test("a test may fail under a fault, but not after it", async () => {
+test("an existing test may fail during a fault, but must pass again afterwards", async () => {
   const { plan, options } = await drawn("./examples/existing-tests/counter.sim.ts", "aimed-faults");
   const hit = (effect: "crash" | "lose", target: string) =>
     run(
@@ -50,7 +50,7 @@ test.each(
     ],
     3,
   ),
-)("%j is refused with the cause", async (code, message) => {
+)("the unusable test file %j is rejected with the cause", async (code, message) => {
   await expect(load(systemWith(code))).rejects.toThrow(message);
 });
 
@@ -98,7 +98,10 @@ test.each(
     ],
     4,
   ),
-)("tests have the environment of the service, or are told: %j %j", async (code, options, notes) => {
-  fileOf("mocks.mjs", 'vi.mock("pg")');
-  expect(await notesFor(code, options)).toMatch(notes);
-});
+)(
+  "existing tests get the service's environment, or a note says why not: %j %j",
+  async (code, options, notes) => {
+    fileOf("mocks.mjs", 'vi.mock("pg")');
+    expect(await notesFor(code, options)).toMatch(notes);
+  },
+);

@@ -20,12 +20,12 @@ requests:
   - request: DELETE /notes/{{create.body.id}}
 `;
 
-test("a request calls the route that fits it best, and only that", () => {
+test("uncalledAmong credits a request only to its most specific route", () => {
   const routes = ["POST /notes/:id", "POST /notes/archive", "PUT /notes/:id", "DELETE /notes/:id/"];
   expect(uncalledAmong(routes, parseScript(REQUESTS))).toEqual(["POST /notes/:id", "PUT /notes/:id"]);
 });
 
-test("the list of routes without a request is replaced, and the rest of the file stays", () => {
+test("withNotRecorded replaces the notRecorded list and leaves the rest of the file unchanged", () => {
   const listed = withNotRecorded(withNotRecorded(REQUESTS, ["POST /old"]), ["PUT /notes/:id"]);
   expect(listed.startsWith(REQUESTS)).toBe(true);
   expect(notRecordedIn(listed)).toEqual(["PUT /notes/:id"]);
@@ -35,7 +35,7 @@ test("the list of routes without a request is replaced, and the rest of the file
   expect(() => parseScript(`${REQUESTS}notRecorded: [/notes]`)).toThrow("notRecorded.0: expected a route");
 });
 
-test("the routes that a recording lacks get requests with its session, and it keeps its own", () => {
+test("stepsFor generates authenticated requests only for the routes that a recording lacks", () => {
   const table = {
     "DELETE /tags/:id": null,
     "POST /notes/archive": { other: "string" },

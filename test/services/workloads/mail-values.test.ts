@@ -20,10 +20,10 @@ test.each([
     { text: `WELCOME somebody.with.a.long.name@example.com, type AB12CD or ${LONG}.` },
     { code: "AB12CD", token: LONG },
   ],
-])("%j", (mail, values) => {
+])("valuesInMail extracts the tokens and codes from %j", (mail, values) => {
   expect(valuesInMail({ subject: "", text: "", html: "", ...mail })).toMatchObject(values);
 });
 
-test("a mail without a secret offers nothing", () => {
+test("valuesInMail returns nothing for a mail without a token or code", () => {
   expect(valuesInMail({ subject: "Hello", text: "Thank you for order 12.", html: "" })).toEqual({});
 });

@@ -23,7 +23,7 @@ test.each([
   "quick-restarts",
   "partition-heal",
   "half-open-connections",
-])("a correct service raises no alarm in %s", async (scenario) => {
+])("a correct service has no violations in the scenario %s", async (scenario) => {
   for (let seed = 1; seed <= 25; seed++) {
     const { plan, options } = await drawn(
       "./test/fixtures/workloads/tracker.sim.mjs#correct",

@@ -8,8 +8,8 @@ import { createServiceFiles, drawn } from "../../support/service-files.ts";
 const { fileOf, load } = createServiceFiles();
 const TRACKER = "./test/fixtures/workloads/tracker.sim.mjs";
 
-describe("a service that serves its description", () => {
-  test("is told what fails without faults", async () => {
+describe("a service that serves its OpenAPI document", () => {
+  test("gets notes on the operations that fail even without faults", async () => {
     const notes = (await drawn(`${TRACKER}#correct`, "calm")).options.system.notes?.join("\n");
     expect(notes).toContain("21 of 22 operations succeed");
     expect(notes).toContain('not checked for 5xx: GET /report (HTTP 500 {"error":"not implemented"})');
@@ -17,7 +17,7 @@ describe("a service that serves its description", () => {
   });
 
   test.each(sampled(["crash-restart", "aimed-faults"], 2))(
-    "raises no false alarm in %s, and repeats",
+    "has no violations in %s, and its runs are repeatable",
     async (scenario) => {
       const { plan, options } = await drawn(`${TRACKER}#correct`, scenario);
       const { first, mismatch } = await runTwice(plan, options);
@@ -34,14 +34,14 @@ describe("a service that serves its description", () => {
     ["revives", "deleted-stays-deleted"],
     ["stuck", "no-lasting-5xx"],
     ["misshapen", "responses-fit-schema"],
-  ])("%s breaks %s, and only with faults", async (variant, check) => {
+  ])('in the buggy variant "%s" violates %s, but only with faults', async (variant, check) => {
     const { plan, options } = await drawn(`${TRACKER}#${variant}`, "crash-restart");
     const { violations } = await run(plan, options);
     expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(new Set([check]));
     expect((await run({ ...plan, faults: [] }, options)).violations).toEqual([]);
   });
 
-  test("may create what its creator cannot read", async () => {
+  test("may create a resource that its creator cannot read, without a violation", async () => {
     const { plan, options } = await drawn(`${TRACKER}#correct`, "calm");
     const draft = {
       id: "c1#1",
@@ -58,7 +58,7 @@ describe("a service that serves its description", () => {
   });
 });
 
-test("replicas that share no data are found without a fault", async () => {
+test("replicas that share no data violate created-stays-readable even without faults", async () => {
   const system = fileOf(
     "replicas.mjs",
     `import { openapi, program } from "cache-sim/node";
@@ -87,7 +87,7 @@ function systemWith(operations: string): string {
   );
 }
 
-test("a description in memory may stand beside written operations, and supply the audit", async () => {
+test("an inline OpenAPI document can be mixed with hand-written operations, and supply the final check", async () => {
   const { plan, options } = await drawn(
     systemWith('{ ...openapi(api), own: { run: () => 7 } }, audit: "get-a"'),
     "calm",
@@ -97,7 +97,7 @@ test("a description in memory may stand beside written operations, and supply th
   expect(history.find(({ client }) => client === "audit-web")?.output).toMatchObject({ status: 200 });
 });
 
-test("the notes name what is not checked of the schemas", async () => {
+test("the notes list the schema keywords that are ignored or not checked", async () => {
   const schema = '{ $ref: "#/text", minLength: 1 }';
   const paths = `{ "/a": { get: { responses: { 200: { content: { "application/json": { schema: ${schema} } } } } } } }`;
   const system = systemWith(`openapi({ openapi: "3.0.3", text: { format: "uuid" }, paths: ${paths} })`);
@@ -122,7 +122,7 @@ test.each([
     'the header "authorization" lacks its value',
   ],
   ["openapi(api, { login: () => new Promise(() => {}) })", "login failed: no answer"],
-])("%s is refused with the cause", async (operations, message) => {
+])("%s is rejected with the cause", async (operations, message) => {
   await expect(load(systemWith(operations))).rejects.toThrow(message);
 });
 
@@ -136,30 +136,33 @@ test.each(
     ],
     2,
   ),
-)("a list of %s in %s breaks %j", async (page, scenario, broken) => {
-  fileOf(
-    `list-${++count}.cjs`,
-    `const all = [];
+)(
+  "a service whose list route returns %s, in the scenario %s, violates %j",
+  async (page, scenario, broken) => {
+    fileOf(
+      `list-${++count}.cjs`,
+      `const all = [];
     require("http").createServer(async (q, s) => {
       if (q.method === "POST") all.push(await require("stream/consumers").json(q));
       s.setHeader("content-type", "application/json").end(JSON.stringify(${page}));
     }).listen(process.env.PORT, "localhost");`,
-  );
-  fileOf("list.env", "PORT=81");
-  const system = fileOf(
-    `list-${count}.mjs`,
-    `import { program, routes } from "cache-sim/node";
+    );
+    fileOf("list.env", "PORT=81");
+    const system = fileOf(
+      `list-${count}.mjs`,
+      `import { program, routes } from "cache-sim/node";
     export const system = {
       machines: { web: program("./list-${count}.cjs", { envFile: "list.env", expose: true }) },
       operations: routes({ "POST /notes": { text: "string" }, "GET /notes": null }),
     };`,
-  );
-  const { plan, options } = await drawn(system, scenario);
-  expect(options.system.notes?.join()).toContain("check that data from POST /notes survives");
-  expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toEqual(broken);
-});
+    );
+    const { plan, options } = await drawn(system, scenario);
+    expect(options.system.notes?.join()).toContain("check that data from POST /notes survives");
+    expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toEqual(broken);
+  },
+);
 
-test("a service that recovers after a timeout of 30 s has no lasting 5xx", async () => {
+test("a service that returns 503 for 30 s after a restart does not violate no-lasting-5xx", async () => {
   fileOf(
     "slow.cjs",
     `const fs = require("fs");
@@ -179,7 +182,7 @@ test("a service that recovers after a timeout of 30 s has no lasting 5xx", async
   expect(violations).toEqual([]);
 });
 
-test("a login that keeps failing leaves time to report a lasting 5xx", async () => {
+test("no-lasting-5xx is still reported when the login itself keeps failing", async () => {
   fileOf(
     "dead.cjs",
     `const fs = require("fs");

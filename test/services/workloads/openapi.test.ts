@@ -23,8 +23,8 @@ const routeOf = (post: object): Route => routesOf({ paths: { "/a": { post } } })
 const taking = (schema: unknown, type = "application/json"): Route =>
   routeOf({ requestBody: { content: { [type]: { schema } } } });
 
-describe("a description", () => {
-  test("may be spread over files, in any usual encoding", () => {
+describe("an OpenAPI document", () => {
+  test("may be split across files in UTF-8 or UTF-16", () => {
     const folder = writeProject({
       "my api/main.yaml": '\uFEFFopenapi: 3.0.0\r\npaths: { $ref: "pâths.yml#/all" }\r\n',
     });
@@ -33,7 +33,7 @@ describe("a description", () => {
     expect(document["paths"]).toEqual({ "/é": { get: {} } });
   });
 
-  test("causes no request, and one from a service reads no file", async () => {
+  test("never triggers a download, and cannot reference local files if a service supplied it", async () => {
     let requests = 0;
     const server = createServer((_, response) => response.end(String(++requests)));
     await new Promise<void>((listening) => void server.listen(0, "127.0.0.1", listening));
@@ -54,14 +54,14 @@ describe("a description", () => {
     ['openapi: 3.0.0\na: { $ref: "#/nothing" }', "#/nothing"],
     ["openapi: 3.0.0\na: { $ref: other.yaml }", "cannot read other.yaml"],
     ['openapi: 3.0.0\na: { $ref: "#/a" }', "leads back to itself"],
-  ])("%j is refused", (text, message) => {
+  ])("with the invalid content %j is rejected", (text, message) => {
     expect(() => readDescription("api.yaml", join(writeProject({ "api.yaml": text }), "a.ts"))).toThrow(
       message,
     );
   });
 });
 
-describe("inputs", () => {
+describe("generated request inputs", () => {
   test.each<object>([
     { type: "string", minLength: 20, maxLength: 22 },
     { type: "string", pattern: "^[A-Z]{3}-\\d+$", maxLength: 12 },
@@ -76,14 +76,14 @@ describe("inputs", () => {
         { properties: { a: { oneOf: [{ type: "integer" }, { type: "array" }] } } },
       ],
     },
-  ])("fit %j, as Ajv judges", (schema) => {
+  ])("vary and are valid for the schema %j according to Ajv", (schema) => {
     const fits = new Ajv2020({ strict: false, validateSchema: false }).compile(schema);
     const bodies = Array.from({ length: 30 }, (_, seed) => drawInput(taking(schema), new Map(), seed).body);
     expect(bodies.filter((body) => !fits(body))).toEqual([]);
     expect(new Set(bodies.map((body) => JSON.stringify(body))).size).toBeGreaterThan(1);
   });
 
-  test("end for recursive schemas, omit what is read-only, and take the user's values", () => {
+  test("are finite for recursive schemas, omit readOnly fields, and use user-supplied values", () => {
     const node = {
       required: ["id", "unit", "children"],
       properties: { id: { readOnly: true }, unit: {}, children: {} },
@@ -100,13 +100,13 @@ describe("inputs", () => {
     [{ style: "pipeDelimited" }, [1, 2], "q=1|2"],
     [{ style: "deepObject" }, { R: 1 }, "q[R]=1"],
     [{}, { R: 1 }, "R=1"],
-  ])("are written in the style %j", (style, q, query) => {
+  ])("are serialized in the query style %j", (style, q, query) => {
     const route = routeOf({ parameters: [{ name: "q", in: "query", ...style }] });
     expect(decodeURIComponent(encodeRequest(route, { query: { q } }).target)).toBe(`/a?${query}`);
   });
 
   test.each(["multipart/form-data", "application/x-www-form-urlencoded"])(
-    "can be read as %s",
+    "round-trip when encoded as %s",
     async (type) => {
       const { body, headers } = encodeRequest(taking({}, type), { body: { a: "é&", b: 1 } });
       expect(Object.fromEntries(await new Response(body, { headers }).formData())).toEqual({
@@ -117,7 +117,7 @@ describe("inputs", () => {
   );
 });
 
-test("responses are judged by the rules of OpenAPI", () => {
+test("response validation honours nullable, writeOnly, exclusiveMinimum and recursive oneOf", () => {
   const check = createSchemaCheck();
   expect(check({ type: "string", nullable: true }, null)).toBeUndefined();
   expect(check({ required: ["a"], properties: { a: { writeOnly: true } } }, {})).toBeUndefined();
@@ -129,7 +129,7 @@ test("responses are judged by the rules of OpenAPI", () => {
   expect(check(pet, {})).toBeDefined();
 });
 
-describe("resources", () => {
+describe("created resources", () => {
   const item = { get: {}, patch: {}, delete: {} };
   const links = { read: { operationId: "job", parameters: { code: "$response.body#/a/b" } } };
   const paths = {
@@ -175,7 +175,7 @@ describe("resources", () => {
   ];
   const deletion = (answer = {}): Step => ["DELETE /categories/{id}", { path: { id: 7 } }, answer];
 
-  test("give their ids to paths and bodies", () => {
+  test("supply their ids to later paths and bodies", () => {
     const filled = after(category, note).ids.fill(
       named("PATCH /categories/{category}/notes/{noteSlug}"),
       { body: { category_id: 1 } },
@@ -184,7 +184,7 @@ describe("resources", () => {
     expect(filled).toEqual({ path: { category: 7, noteSlug: "hi" }, body: { category_id: 7 } });
   });
 
-  test("of many kinds are judged without comparing each request with each other", () => {
+  test("are checked in time linear in the number of requests", () => {
     const readsWith = (count: number): number => {
       let reads = 0;
       const exchanges = Array.from({ length: count }, (_, at): Exchange => {
@@ -228,7 +228,7 @@ describe("resources", () => {
     ],
     ["a reused id", [category, deletion(), category], ["/categories/7"]],
     ["a time to live", [["POST /categories", {}, { body: { id: 1, expiresIn: 90 } }]], []],
-  ])("are expected after %s", (_, steps, expected) => {
+  ])("expected to be readable are determined correctly after %s", (_, steps, expected) => {
     expect(after(...steps).expected).toEqual(expected);
   });
 });

@@ -39,7 +39,7 @@ const schema = buildSchema(`
   }`);
 const routes = procedureRoutes(graphqlProcedures(schema, "/graphql"), new Set());
 
-test("each field gets the place that it would have in a REST API", () => {
+test("each GraphQL field is mapped to an equivalent REST method and path", () => {
   expect(Object.fromEntries(routes.map(({ label, method, path }) => [label, `${method} ${path}`]))).toEqual({
     "query notes": "GET /not",
     "query note": "GET /not/{id}",
@@ -58,7 +58,7 @@ test("each field gets the place that it would have in a REST API", () => {
   });
 });
 
-test("every request is valid, as the reference implementation judges", async () => {
+test("every generated GraphQL request is valid according to graphql-js", async () => {
   for (const route of routes) {
     for (const seed of [0, 1, 2, 3]) {
       const { body } = encodeRequest(route, drawInput(route, new Map(), seed));
@@ -103,7 +103,7 @@ test.each(["has isOneOf", "lacks isOneOf", "is refused"])(
   },
 );
 
-test("a schema may be spread over files, and a mistake in one has its place", () => {
+test("a GraphQL schema may be split across files, and a syntax error is reported with its location", () => {
   const folder = writeProject({
     "a.graphql": "\uFEFFextend type Mutation { add: Int @auth }\r\ntype Query { a: Int }",
     "b.graphql": "type Query { b: Int }",

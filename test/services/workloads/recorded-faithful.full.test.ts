@@ -23,7 +23,7 @@ const SERVER = `import { appendFileSync } from "node:fs";
     response.writeHead(status, { "content-type": "application/json" }).end(JSON.stringify(body));
   }).listen(80);`;
 
-test("recorded values and rejected requests are sent only where they change what the service does", async () => {
+test("recorded values and rejected requests are replayed only if they change the service's behaviour", async () => {
   const account = { email: "marta@example.org", password: "Hunter2-Hunter2" };
   const entries = [
     entry("POST /signup", account, {}),

@@ -33,22 +33,22 @@ test.each([
   { accept: "application/vnd.shop+json;version=2, */*;q=0.1" },
   { "content-type": "application/json; version=2" },
   { "accept-version": "2", "if-none-match": "*" },
-])("a request keeps the headers %j", async (headers) => {
+])("a recorded request keeps the headers %j", async (headers) => {
   expect(await stepsOf(post("/notes", {}, { headers }))).toMatchObject([{ headers }]);
 });
 
-test("a media type loses a parameter that the sources do not have", async () => {
+test("a media type parameter is dropped if its value is not in the project's source code", async () => {
   const steps = await stepsOf(post("/notes", {}, { headers: { accept: 'text/csv;for="marta,k", text/*' } }));
   expect(steps).toMatchObject([{ headers: { accept: "text/csv, text/*" } }]);
 });
 
-test("a made-up upload has as many bytes as the recorded one", async () => {
+test("a generated upload has as many bytes as the recorded one", async () => {
   const steps = await stepsOf(post("/notes", "é ".repeat(500)), post("/tags", "Ab+9".repeat(5000)));
   expect(steps.map(({ body }) => body)).toEqual(["{{text.1500}}", "{{word.20000}}"]);
   expect(madeUp("word.20000", "seed")).toHaveLength(20_000);
 });
 
-test("a JSON-RPC method stays only if the project or its packages have the name", async () => {
+test("a JSON-RPC method name is kept only if it appears in the project or its packages", async () => {
   const call = { jsonrpc: "2.0", id: 3, method: "tools/call" };
   const steps = await stepsOf(post("/rpc", call), post("/rpc", { ...call, method: "epilepsy" }));
   expect(steps.map(({ body }) => body)).toEqual([call, { ...call, method: "{{word}}" }]);
@@ -58,12 +58,12 @@ test.each([
   [["/notes/1", "/notes/2", "/notes/1"], 2],
   [["/notes?owner=marta", "/notes?owner=piotr"], 2],
   [["/notes?_=1798823665001", "/notes?_=1798823665002"], 1],
-])("of the reads %j, %i stay", async (paths, count) => {
+])("the recorded reads %j are deduplicated to %i", async (paths, count) => {
   const reads = paths.map((path) => ({ ...post(path, ""), method: "GET" }));
   expect(await stepsOf(...reads)).toHaveLength(count);
 });
 
-test("all accepted writes stay in their order, and one rejected write of each form", async () => {
+test("a recording keeps all accepted writes in order, and one rejected write of each shape", async () => {
   const [accepted, rejected] = [post("/notes", {}), post("/notes", {}, { status: 402 })];
   const steps = await stepsOf(
     rejected,

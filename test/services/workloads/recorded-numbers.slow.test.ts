@@ -6,39 +6,42 @@ import { createServiceFiles, drawn } from "../../support/service-files.ts";
 const { fileOf } = createServiceFiles();
 
 // With 1, all ids are equal. 50 is an id of another database.
-test.each([1, 50])("each number is linked to the resource that it needs, or to none (%i)", async (id) => {
-  fileOf(
-    "server.cjs",
-    `const express = require("express");
+test.each([1, 50])(
+  "a recorded number is linked to a created id only if the service uses it as one (id %i)",
+  async (id) => {
+    fileOf(
+      "server.cjs",
+      `const express = require("express");
     const [app, a, b] = [express().use(express.json()), [], []];
     app.post("/a", (q, r) => r.json({ id: a.push(q.body) }));
     app.post("/b", (q, r) => (a[q.body.wo - 1] && q.body.note <= 5 ? r.json({ id: b.push(q.body), ...q.body }) : r.sendStatus(404)));
     app.get("/c/:id", (q, r) => (b[q.params.id - 1] ? r.json(b[q.params.id - 1]) : r.sendStatus(404)));
     app.listen(80);`,
-  );
-  fileOf(
-    `requests-${id}.yaml`,
-    `requests:
+    );
+    fileOf(
+      `requests-${id}.yaml`,
+      `requests:
   - { name: a, request: POST /a, json: { text: "{{word}}" } }
   - { name: b, request: POST /b, json: { text: "{{word}}", note: 1, wo: ${id} } }
   - { name: c, request: "GET /c/{{${id === 1 ? "a" : "b"}.body.id}}" }`,
-  );
-  const file = fileOf(
-    `numbers-${id}.sim.mjs`,
-    `import { defineSystem, program, recorded } from "cache-sim/node";
+    );
+    const file = fileOf(
+      `numbers-${id}.sim.mjs`,
+      `import { defineSystem, program, recorded } from "cache-sim/node";
     export const system = defineSystem({ machines: { api: program("./server.cjs") }, operations: recorded("./requests-${id}.yaml") });`,
-  );
-  const { plan, options } = await drawn(file, "calm");
-  expect(String(options.system.notes)).toContain("check that data from POST /b survives");
-  const { violations, record } = await run(plan, options);
-  expect(violations).toEqual([]);
-  const sent = (name: string) =>
-    new Set(record.history.flatMap(({ f, output }) => (f === "b" ? Object(output).body[name] : [])));
-  expect(sent("note")).toEqual(new Set([1]));
-  expect(sent("wo").size).toBeGreaterThan(1);
-});
+    );
+    const { plan, options } = await drawn(file, "calm");
+    expect(String(options.system.notes)).toContain("check that data from POST /b survives");
+    const { violations, record } = await run(plan, options);
+    expect(violations).toEqual([]);
+    const sent = (name: string) =>
+      new Set(record.history.flatMap(({ f, output }) => (f === "b" ? Object(output).body[name] : [])));
+    expect(sent("note")).toEqual(new Set([1]));
+    expect(sent("wo").size).toBeGreaterThan(1);
+  },
+);
 
-test("a number that equals the user's id is linked to the booking that it names", async () => {
+test("a booking id that happens to equal the user's id is linked to the booking", async () => {
   fileOf(
     "bookings.cjs",
     `const [app, holds, bookings] = [require("express")(), [], []];
@@ -69,7 +72,7 @@ requests:
   expect(new Set(cancelled).size).toBeGreaterThan(1);
 });
 
-describe("with ids that differ between tables", () => {
+describe("a replay in which each table has different ids", () => {
   fileOf(
     "shop.cjs",
     `const { Pool } = require("pg");
@@ -107,7 +110,7 @@ describe("with ids that differ between tables", () => {
     });`,
   );
 
-  test("wrong links are corrected, a right one stays, and one without a source is reported", async () => {
+  test("corrects wrong id references, keeps a correct one, and reports one that has no source", async () => {
     const { learnedLinks, lines, outcomes } = await prove(file);
     // The service rejects a wrong id for the payment. For the shipment it only changes nothing.
     expect(

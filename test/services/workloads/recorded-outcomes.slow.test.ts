@@ -42,12 +42,12 @@ async function systemOf(name: string, BROKEN: string, exclude: string[] = []): P
   );
 }
 
-test("each route counts once, if it changes a file, at once or later, or what a read shows", async () => {
+test("a route counts once as a working write if it changes a file, now or later, or a read's result", async () => {
   const { outcomes } = await prove(await systemOf("sound", ""));
   expect(writesOf(outcomes)).toEqual({ count: 6, workedCount: 6, causes: [] });
 });
 
-test("an error with 200, another redirect and a write without an effect do not count, and a crash is named", async () => {
+test("a 200 with an error, an unexpected redirect or a no-op is not a working write; a crash is reported", async () => {
   const { outcomes, lines } = await prove(await systemOf("broken", "1"));
   const { workedCount, causes } = writesOf(outcomes);
   expect(Object.fromEntries(causes.map(({ cause, operations }) => [cause, operations]))).toMatchObject({
@@ -59,7 +59,7 @@ test("an error with 200, another redirect and a write without an effect do not c
   expect(lines.join("\n")).toMatch(/without any fault, api ended with code 1: TypeError.*desk\.mjs:\d+/);
 });
 
-test("a run in which all writes get an error with 200 has tested nothing", async () => {
+test("a run in which every write gets a 200 with an error body is reported as untested", async () => {
   const exclude = ["POST /mails", "POST /theme", "POST /crash", "POST /get_theme"];
   const { plan, options } = await drawn(await systemOf("standby", "1", exclude), "calm");
   const { record } = await run(plan, { ...options, warns: true });

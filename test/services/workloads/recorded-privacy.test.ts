@@ -64,7 +64,7 @@ function sent(template: Template) {
   );
 }
 
-describe("the sources of a project", () => {
+describe("the index of strings in a project's source code", () => {
   const folder = projectOf({
     "package.json": '{ "author": { "name": "jonas" }, "name": "@marta/notes-api" }',
     ".gitignore": "local.js\n",
@@ -86,27 +86,27 @@ describe("the sources of a project", () => {
   });
   const sources = readSources({ folders: [folder] });
 
-  test.each(["gold", "yearly", "EDITOR", "SKU-1", "express", "silver"])("have %s", (text) => {
+  test.each(["gold", "yearly", "EDITOR", "SKU-1", "express", "silver"])("contains %s", (text) => {
     expect(sources.has(text)).toBe(true);
   });
 
   test.each("epilepsy asthma diabetes migraine insomnia vertigo anemia gout eczema ann Gold".split(" "))(
-    "lack %s",
+    "does not contain %s",
     (text) => expect(sources.has(text)).toBe(false),
   );
 
-  test("have the name of the package, but not its scope or author", () => {
+  test("contains the package's name, but not its scope or author", () => {
     expect(["notes", "marta", "jonas"].map((name) => sources.hasName(name))).toEqual([true, false, false]);
   });
 
-  test("have the names of their folders, and names that are put together", () => {
+  test("contains folder names and compounds of known words", () => {
     expect(
       ["invoices", "invoice", "gold_plans", "goldPlan", "gold-marta"].map((name) => sources.hasName(name)),
     ).toEqual([true, true, true, true, false]);
   });
 });
 
-describe("the file of requests", () => {
+describe("the request file written from a recording", () => {
   const personal = {
     born: "1984-07-19",
     seen: "2027-03-04 14:37",
@@ -127,7 +127,7 @@ describe("the file of requests", () => {
   const LEAK =
     /1984|2027|14:37|epilepsy|periwinkle|731|83\.7|83517|47|10\.31|PL61|kowal|5555|penicillin|severe|lamotrigine|pregnant|asthma|412/;
 
-  test("has no value that the sources lack, and each can be sent as it was recorded", async () => {
+  test("omits values that are not in the source code, though they can be restored for sending", async () => {
     const [query, headers] = [{ q: "epilepsy", since: "1984-07-19" }, { "x-ward": "asthma" }];
     const { text, templates, variables } = await written(
       entry(`POST /patients?${new URLSearchParams(query).toString()}`, personal, {}, { headers }),
@@ -142,7 +142,7 @@ describe("the file of requests", () => {
     expect(rest).toMatchObject({ query, headers });
   });
 
-  test("has no word that is a whole parameter of a query", async () => {
+  test("hides a private word used as a query parameter name", async () => {
     const { text, templates } = await written(entry("POST /patients?epilepsy&gold", {}, {}));
     expect(text).not.toMatch(LEAK);
     expect(text).toContain('gold: ""');
@@ -150,7 +150,7 @@ describe("the file of requests", () => {
     expect(query).toEqual({ epilepsy: "", gold: "" });
   });
 
-  test("has none in paths, names, links, redirects and expected answers", async () => {
+  test("has no private values in paths, field names, references, redirects or expected responses", async () => {
     const id = "64b7f0c2a1d3e4f5a6b7c8d9";
     const { text } = await written(
       entry("GET /patients/epilepsy/1984-07-19", undefined, { allergies: { penicillin: { id } } }),
@@ -167,7 +167,7 @@ describe("the file of requests", () => {
     expect(text).not.toMatch(LEAK);
   });
 
-  test("keeps what the sources have, small numbers, and the routes of packages", async () => {
+  test("keeps values from the source code, small numbers, and the routes of packages", async () => {
     const json = { tier: "gold", state: "In Progress", quantity: 3, days: 365, customer: { level: "2" } };
     const { requests } = await written(entry("POST /api/sign-in/orders?sort=-createdAt", json, {}));
     expect(requests).toMatchObject([
@@ -175,7 +175,7 @@ describe("the file of requests", () => {
     ]);
   });
 
-  test("keeps the order of amounts and dates, and choices that were equal", async () => {
+  test("replaces amounts and dates but keeps their order, and keeps equal values equal", async () => {
     const bodies = [
       { amount: 120, currency: "NOK", at: "2027-05-09T08:15:00.123+02:00" },
       { amount: 85, currency: "NOK", at: "2027-05-09T07:00:00.000+02:00" },
@@ -210,12 +210,12 @@ describe("the file of requests", () => {
     ["If-None-Match", 'W/"1f-k3j4h5g6f7d8s9a0"'],
     ["If-Range", '"k3j4h5g6f7d8s9a0"'],
     ["Cache-Control", "max-age=0"],
-  ])("lacks the header %s of a browser's cache", async (name, value) => {
+  ])("omits the browser cache header %s", async (name, value) => {
     const { requests } = await written(entry("GET /patients", undefined, [], { headers: { [name]: value } }));
     expect(requests).toEqual([{ name: "get-patients", request: "GET /patients" }]);
   });
 
-  test("gives a visitor's sign-up the recorded values, but not the recorded account", async () => {
+  test("keeps the recorded values for a repeated sign-up, but not the recorded credentials", async () => {
     const { values } = await written(
       entry("POST /signup", { email: "marta@realmail.test", password: "Made-up-91x", invite: "spring" }, {}),
       entry("POST /patients", {}, {}),
@@ -224,7 +224,7 @@ describe("the file of requests", () => {
   });
 });
 
-test("a name that got its recorded value along with others can be made up again", async () => {
+test("withFewerRecorded can swap one recorded value back to a generated one", async () => {
   const { templates } = await written(entry("POST /patients", { a: "rash", b: "fever", ward: "north" }, {}));
   const all = defined(withOtherValues(defined(templates[0])).at(-1));
   expect(withFewerRecorded(all).map((each) => sent(each).body)).toContainEqual({
@@ -234,7 +234,7 @@ test("a name that got its recorded value along with others can be made up again"
   });
 });
 
-test("the body of --curl keeps only what the sources have", () => {
+test("a --curl body keeps only the values that appear in the source code", () => {
   const sources = readSources({ folders: [projectOf({ "server.js": SERVER })] });
   const body = { tier: "gold", condition: "epilepsy", born: "1984-07-19", weight: 83 };
   expect(exampleOf(`curl http://a/patients --json '${JSON.stringify(body)}'`, sources).shape).toEqual({

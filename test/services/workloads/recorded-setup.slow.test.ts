@@ -81,7 +81,7 @@ const systemOf = (source: string, server = WIKI): string =>
     });`,
   );
 
-test("a visit with a wizard, a login in two steps and strict validation works from the files that init writes", async () => {
+test("a recorded session with a wizard, two-step login and strict validation replays from init's files", async () => {
   const har = fileOf("wiki.har", JSON.stringify({ log: { entries } }));
   const { text, values, notes } = await requestsFileOf(har, { name: "FILE" });
   expect(text).not.toMatch(/marta|realmail|hunter2|kowalczyk|divorce|piotr|V1St/i);
@@ -112,7 +112,7 @@ test("a visit with a wizard, a login in two steps and strict validation works fr
   expect(new Set(statuses(/^post-files/))).toEqual(new Set([200]));
 });
 
-test("the same visit works from curl lines, which have no responses", async () => {
+test("the wiki session also replays from curl commands, which have no responses", async () => {
   fileOf("wiki.sh", curlLines.filter((line) => !line.includes("/sync")).join("\n"));
   const { options } = await drawn(systemOf("wiki.sh"), "calm");
   expect(String(options.system.notes)).toContain("7 of 7 operations succeed");
@@ -139,7 +139,7 @@ test.each([
   });
 });
 
-test("two amounts that are both called id keep their own values", async () => {
+test("two recorded numbers that are both named id keep their own values", async () => {
   const server = fileOf(
     "amounts.mjs",
     `import { createServer } from "node:http";

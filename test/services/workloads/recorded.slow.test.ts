@@ -27,8 +27,8 @@ const systemWith = (args: string, BUG = ""): string =>
 const notesOf = async (system: string): Promise<string> =>
   String((await drawn(system, "calm")).options.system.notes);
 
-describe("a visit that Chromium has recorded", () => {
-  test("works against a new database, raises no false alarm, and repeats", async () => {
+describe("a session recorded by Chromium", () => {
+  test("replays against an empty database, repeatably and with no violations", async () => {
     const { plan, options } = await drawn(systemWith(VISIT), "crash-restart");
     expect(String(options.system.notes)).toContain("10 of 10 operations succeed");
     expect(String(options.system.notes)).toContain(
@@ -48,7 +48,7 @@ describe("a visit that Chromium has recorded", () => {
       ["revives", "deleted-stays-deleted"],
       ["stuck", "no-lasting-5xx"],
     ].slice(0, amount(1, 3)),
-  )("shows that %s breaks %s", async (bug, check) => {
+  )('reveals that the bug "%s" violates %s', async (bug, check) => {
     const { plan, options } = await drawn(systemWith(VISIT, bug), "crash-restart");
     const { violations } = await run(plan, options);
     expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(new Set([check]));
@@ -73,12 +73,12 @@ test.runIf(isFull)("finds a race from a recording, with both users signed up", a
   expect(code).toBe(1);
 });
 
-describe("requests without responses", () => {
+describe("recorded requests without responses", () => {
   const account = JSON.stringify({
     variables: { CACHE_SIM_USER: "boss@club.test", CACHE_SIM_PASSWORD: "s33ded-Secret" },
   });
 
-  test("get their links from the replay, which says what has not worked", async () => {
+  test("get their id references from a replay, which reports the requests that failed", async () => {
     const notes = await notesOf(systemWith(`"${FIXTURES}/session.curl", ${account}`));
     expect(notes).toContain("4 of 5 operations succeed");
     expect(notes).toContain(
@@ -86,19 +86,19 @@ describe("requests without responses", () => {
     );
   });
 
-  test("need the account that they log in to", async () => {
+  test("fail with an explanation if the account that they log in to does not exist", async () => {
     expect(await notesOf(systemWith(`"${FIXTURES}/session.curl"`))).toMatch(
       /0 of 5 operations.*the account must exist.*wrong password/,
     );
   });
 
-  test("may come from Postman", async () => {
+  test("can be read from a Postman collection", async () => {
     expect(await notesOf(systemWith(`"${FIXTURES}/collection.json"`))).toContain("3 of 3 operations succeed");
   });
 });
 
 test.runIf(isFull)(
-  "a HAR file without Authorization and cookies, as Chrome exports it, works too",
+  "a HAR file without Authorization headers and cookies, as Chrome exports it, still replays",
   async () => {
     const sanitized = JSON.stringify(
       JSON.parse(readFileSync(`${FIXTURES}/session.har`, "utf8")),
@@ -112,7 +112,7 @@ test.runIf(isFull)(
   },
 );
 
-test("the requests of existing tests are a recording, also between two accounts", async () => {
+test("the requests of existing tests can serve as a recording, even with two accounts", async () => {
   expect(await notesOf(systemWith(`tests("${FIXTURES}/club-tests.mjs")`))).toContain(
     "6 of 6 operations succeed",
   );

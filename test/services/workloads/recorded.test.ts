@@ -37,7 +37,7 @@ const harOf = (...entries: object[]): string => fileOf(JSON.stringify({ log: { e
 describe("a HAR file that Playwright has written", () => {
   const path = `${FIXTURES}/session.har`;
 
-  test("becomes requests with links, and with a sign-in for each user", async () => {
+  test("becomes a request file with id references and a sign-in for each user", async () => {
     const { signIn, requests, signOut, notes, variables } = await written(path);
     expect(signIn?.map(({ request }) => request)).toEqual([
       "GET /signup",
@@ -74,7 +74,7 @@ describe("a HAR file that Playwright has written", () => {
     expect(variables).toEqual({});
   });
 
-  test("leaves no password, token, name or id in them", async () => {
+  test("leaves no password, token, name or id in the request file", async () => {
     const { text, notes } = await written(path);
     expect(readFileSync(path, "utf8")).toMatch(/Hunter2/);
     expect(text + notes.join()).not.toMatch(
@@ -82,13 +82,13 @@ describe("a HAR file that Playwright has written", () => {
     );
   });
 
-  test("gives the same steps as the file that is written of it", async () => {
+  test("gives the same steps as the request file generated from it", async () => {
     const stepsOf = async (file: string) =>
       (await readScript(file, { name: "FILE", sources: ownSources })).steps;
     expect(await stepsOf(fileOf((await written(path)).text))).toEqual(await stepsOf(path));
   });
 
-  test("is the same in UTF-16, in gzip, and in a zip with attached bodies", async () => {
+  test("gives the same request file from UTF-16, gzip, or a zip with attached bodies", async () => {
     const text = readFileSync(path, "utf8");
     const files: Record<string, Uint8Array> = {};
     const attached = JSON.stringify(JSON.parse(text), (name, value: { text?: string }) => {
@@ -107,8 +107,8 @@ describe("a HAR file that Playwright has written", () => {
   });
 });
 
-describe("other HAR files", () => {
-  test("may have base64, params, pseudo-headers and requests without an answer", async () => {
+describe("the HAR importer", () => {
+  test("handles base64 bodies, form params, pseudo-headers and requests without a response", async () => {
     const created = entry("POST /notes", undefined, "", { headers: { ":authority": "shop.example.org" } });
     const { requests } = await written(
       harOf(
@@ -135,7 +135,7 @@ describe("other HAR files", () => {
     ]);
   });
 
-  test("link equal ids by their names, and tokens from cookies and headers", async () => {
+  test("links equal ids by their field names, and tokens from cookies and headers", async () => {
     const { requests } = await written(
       harOf(
         entry(
@@ -164,7 +164,7 @@ describe("other HAR files", () => {
     });
   });
 
-  test("link the choices of a page, and take a page that shows an error for a refusal", async () => {
+  test("links values to a page's select options, and treats a page that shows an error as a failure", async () => {
     const sets = { "Content-Type": "text/html" };
     const { requests, notes } = await written(
       harOf(
@@ -179,7 +179,7 @@ describe("other HAR files", () => {
     expect(notes).toEqual(["left out, since they failed in the recording: POST /domains"]);
   });
 
-  test("have an operation for each call of GraphQL and tRPC, without the reads that failed", async () => {
+  test("makes an operation of each GraphQL and tRPC call, and omits failed reads", async () => {
     const input = encodeURIComponent('{"0":{"json":{"id":7}},"1":{"json":null}}');
     const { requests, notes } = await written(
       harOf(
@@ -218,7 +218,7 @@ describe("other HAR files", () => {
     expect(notes).toEqual(["left out, since they failed in the recording: GET /trpc/note.list"]);
   });
 
-  test("keep the project's choices and small amounts, and lose personal data wherever it is", async () => {
+  test("keeps the project's enum values and small amounts, and removes personal data everywhere", async () => {
     const kept = { currency: "EUR", status: "In Progress", amount: 12, country: "PL" };
     const personal = {
       firstName: "marta",
@@ -261,7 +261,7 @@ describe("other HAR files", () => {
   });
 });
 
-describe("curl", () => {
+describe("a curl recording", () => {
   const expected = {
     method: "POST",
     url: "https://shop.example.org/notes?tags[]=a&b=50%25",
@@ -282,11 +282,11 @@ describe("curl", () => {
       "a script",
       `# Notes\nHOST=shop.example.org\nID=$(curl -sSXPOST "https://$HOST/notes?tags[]=a&b=50%25" --cookie a=b --json @- <<'END' | jq .id\n${expected.body}\nEND\n)`,
     ],
-  ])("is read from %s", (_, text) => {
+  ])("is parsed from %s syntax", (_, text) => {
     expect(parseCurl(text).map((each) => ({ ...each, body: textOf(each.body).trim() }))).toEqual([expected]);
   });
 
-  test("names an existing account by variables, those of the service if it has them", async () => {
+  test("refers to an existing account through env variables, reusing the service's own if they match", async () => {
     const path = `${FIXTURES}/session.curl`;
     const { text, signIn, variables } = await written(path, { ADMIN_PASSWORD: "it's-Hunter2!" });
     expect(signIn).toMatchObject([
@@ -297,7 +297,7 @@ describe("curl", () => {
   });
 });
 
-test("a Postman collection of version 2.0 has its variables, auth and scripts followed", async () => {
+test("a Postman 2.0 collection is imported with its variables, auth and scripts", async () => {
   const script = {
     exec: 'var json = JSON.parse(responseBody); postman.setEnvironmentVariable("note", json.data.id)',
   };
@@ -340,19 +340,19 @@ test.each([
     "requests:\n  - request: PUT /a\n    json:\n      title: {{text}}",
     "line 4: a value that begins with {{ needs quotes",
   ],
-])("refuses %j, and shows nothing of it", async (text, message) => {
+])("the malformed recording %j is rejected without echoing its secrets", async (text, message) => {
   const error = await written(fileOf(text)).then(() => "accepted", String);
   expect(error).toContain(message);
   expect(error).not.toContain("Hunter2");
 });
 
-test("refuses a file beyond the limit without reading it", async () => {
+test("a recording over 500 MB is rejected without being read", async () => {
   const path = fileOf("", "large.har");
   truncateSync(path, 500_000_001);
   await expect(written(path)).rejects.toThrow("FILE: it is larger than the limit of 500 MB");
 });
 
-test("a name that a request gives to its own kind is a link, and a second login is no sign-up", async () => {
+test("a client-chosen collection name is linked in later paths, and a second login is not a sign-up", async () => {
   const login = entry("POST /enter", { user: "marta", password: "Hunter2" }, {});
   const { requests, variables } = await written(
     harOf(
@@ -366,14 +366,14 @@ test("a name that a request gives to its own kind is a link, and a second login 
   expect(variables).toEqual({ CACHE_SIM_USER: "marta", CACHE_SIM_PASSWORD: "Hunter2" });
 });
 
-test("a small id is linked where its field is named after the route that has created it", async () => {
+test("a small id is linked only in a field named after the route that created it", async () => {
   const { requests } = await written(
     harOf(entry("POST /items", {}, { id: 20 }), entry("POST /orders", { item: 20, count: 20 }, {})),
   );
   expect(requests[1]).toMatchObject({ json: { item: "{{post-items.body.id}}", count: 20 } });
 });
 
-test("the actions of a page are told apart, and their refusals are seen", async () => {
+test("form actions on one page become separate requests, and their failures are detected", async () => {
   const action = (hash: string) => ({ headers: { "Next-Action": hash.repeat(10) } });
   const { requests, notes } = await written(
     harOf(
@@ -396,7 +396,7 @@ test("the actions of a page are told apart, and their refusals are seen", async 
   expect(notes).toContain("left out, since they failed in the recording: POST /join");
 });
 
-test("values inside of cookies and strings are links, also in a cookie that a script sets", async () => {
+test("tokens embedded in cookies and strings are linked, even in a cookie set by a script", async () => {
   const [token, csrf, id] = ["k3j4h5g6f7d8s9a0q1w2", "z9x8c7v6b5n4m3l2", "64b7f0c2a1d3e4f5a6b7c8d9"];
   const account = { email: "marta@realmail.test", password: "Hunter2" };
   const headers = { Cookie: `jwt=${token}`, "X-CSRF-Token": csrf };
@@ -415,7 +415,7 @@ test("values inside of cookies and strings are links, also in a cookie that a sc
   ]);
 });
 
-test("an account that goes on with Basic authentication signs up under its own name", async () => {
+test("a sign-up followed by Basic authentication uses the configured user name, not a generated one", async () => {
   const headers = { Authorization: `Basic ${btoa("marta:Hunter2")}` };
   const { signIn } = await written(
     harOf(
@@ -426,7 +426,7 @@ test("an account that goes on with Basic authentication signs up under its own n
   expect(signIn).toMatchObject([{ json: { username: "{{env.CACHE_SIM_USER}}" } }]);
 });
 
-test("without responses, a field that is named after a kind is looked for, and a GET may write", async () => {
+test("without responses, a field named after a resource becomes a lookup, and a GET can be a write", async () => {
   const lines = [
     "curl 'http://a/api/createShelf?kind=wood'",
     `curl http://a/product/insert --json '{"pieces":2}'`,
@@ -437,7 +437,7 @@ test("without responses, a field that is named after a kind is looked for, and a
   expect(steps[2]?.body).toEqual({ product: "{{find.product.1=7|number}}", pieces: 7 });
 });
 
-describe("a secret under one name", () => {
+describe("a secret in a recording", () => {
   const word = fc.stringMatching(/^[jkqvxz][aeiou][jkqvxz][aeiou][jkqvxz]{2}[aeiou]$/);
   const secrets = fc.oneof(
     word,
@@ -463,7 +463,7 @@ describe("a secret under one name", () => {
     entry("POST /graphql", { query: `mutation { leave(${name}: "${secret}") }` }, { data: { leave: true } }),
   ];
 
-  test("is written under no other, before or after it", async () => {
+  test("is not written to the request file under another field name, earlier or later", async () => {
     const names = fc.constantFrom("p", "type", "code", "id", "amount", "operationName", "next");
     await fc.assert(
       fc.asyncProperty(
@@ -482,7 +482,7 @@ describe("a secret under one name", () => {
     );
   });
 
-  test("stops the writing where no rule replaces it", async () => {
+  test("aborts writing the request file if it cannot be replaced", async () => {
     const headers = { "x-drawn-zigzag": "1" };
     const error = await written(
       harOf(entry("PUT /doors", { password: "drawn-zigzag" }, {}, { headers })),
@@ -492,7 +492,7 @@ describe("a secret under one name", () => {
   });
 });
 
-test("a form with a password that gives no session is no login, and a password of the service is a link", async () => {
+test("a password form that yields no session is not a login, and a server-issued password is linked", async () => {
   const sets = { "set-cookie": "language=en" };
   const { signIn, requests } = await written(
     harOf(
@@ -505,7 +505,7 @@ test("a form with a password that gives no session is no login, and a password o
   expect(requests[1]).toMatchObject({ json: { removalPassword: "{{post-seats.body.removalPassword}}" } });
 });
 
-test("a request belongs to the account whose session it carried, also if all have one cookie", async () => {
+test("a request is attributed to the account whose session it carried, even with one shared cookie", async () => {
   const [boss, marta] = ["boss", "marta"].map((name) => ({
     email: `${name}@realmail.test`,
     password: `${name}-2`,
@@ -533,7 +533,7 @@ test("a request belongs to the account whose session it carried, also if all hav
   ]);
 });
 
-test("days are past or future as seen from the recording, whose end the file of requests keeps", async () => {
+test("dates stay past or future relative to the recording, whose end time is saved as recordedAt", async () => {
   const booking = entry("POST /stays", { from: "2031-05-01", to: "2031-07-01" }, {});
   const path = harOf({ ...booking, startedDateTime: "2031-06-02T11:00:00.400+02:00", time: 700 });
   const { text } = await requestsFileOf(path, { name: "session.har" });
@@ -554,7 +554,7 @@ describe("a transfer that is confirmed with an email and a password", () => {
     ["POST /auth/transfer", [signUp, login]],
     ["POST /transfers", [signUp]],
     ["POST /transfers", []],
-  ])("is a request and no login: %s (%#)", async (route, earlier) => {
+  ])("is imported as an ordinary request, not a login: %s (%#)", async (route, earlier) => {
     const headers = earlier.includes(login) ? { authorization: `Bearer ${token}` } : {};
     const transfer = entry(route, { ...account, amount: 5 }, { ok: true }, { headers });
     const { signIn = [], requests } = await written(

@@ -12,7 +12,7 @@ test.each([
   ["POST /blog/outline", undefined],
   ["POST /design/upload", undefined],
   ["assignInvoice", undefined],
-])("%s says %s", (name, what) => {
+])("the request name %s is classified as %s", (name, what) => {
   expect((["sign-in", "sign-out", "sign-up"] as const).find((each) => says(each, name))).toBe(what);
 });
 
@@ -23,6 +23,6 @@ test.each([
   ["POST /auth/refresh-token", false],
   ["POST /notes/search", false],
   ["HEAD /notes", false],
-])("%s is meant to write: %s", (kind, isWrite) => {
+])("isWriteKind for %s returns %s", (kind, isWrite) => {
   expect(isWriteKind(kind)).toBe(isWrite);
 });

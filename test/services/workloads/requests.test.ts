@@ -22,7 +22,7 @@ const posting = (content: object, schemas = {}): Route =>
     components: { schemas },
   });
 
-describe("a discriminator", () => {
+describe("an OpenAPI discriminator", () => {
   const to = (name: string) => ({ $ref: `#/components/schemas/${name}` });
   const kind = { type: "string" };
   const schemas = {
@@ -38,7 +38,7 @@ describe("a discriminator", () => {
     [{ oneOf: ["Card", "Bank", "Cash"].map(to), discriminator }, ["Bank iban", "card last4", "cash coins"]],
     [to("Pet"), ["Cat lives", "hound bark"]],
     [to("Dog"), ["hound bark"]],
-  ])("names the chosen schema of %j", (schema, expected) => {
+  ])("is set to the name of the chosen schema for %j", (schema, expected) => {
     const route = posting({ "application/json": { schema } }, schemas);
     const bodies = Array.from({ length: 20 }, (_, seed) => fieldsOf(drawInput(route, new Map(), seed).body));
     const seen = bodies.map(({ kind: own, ...rest }) => `${String(own)} ${Object.keys(rest).join()}`);
@@ -54,7 +54,7 @@ test.each([
   ["label", false, { R: 100, G: 200 }, ".R,100,G,200"],
   ["label", true, ["blue", "black"], ".blue.black"],
   ["simple", true, { R: 100, G: 200 }, "R=100,G=200"],
-])("a path has the style %s, with explode: %s", (style, explode, color, expected) => {
+])("a path parameter is serialized in the style %s, with explode: %s", (style, explode, color, expected) => {
   const parameters = [{ name: "color", in: "path", style, explode }];
   const route = firstRoute({ openapi: "3.1.0", paths: { "/{color}": { get: { parameters } } } });
   expect(encodeRequest(route, { path: { color } }).target).toBe(`/${expected}`);
@@ -64,12 +64,12 @@ test.each([
   ["text/*", "text/plain"],
   ["image/*", "image/png"],
   ["application/*", "application/octet-stream"],
-])("the range %s is sent as %s", (range, type) => {
+])("the media type range %s is sent as %s", (range, type) => {
   const route = posting({ [range]: { schema: { type: "string", format: "binary" } } });
   expect(encodeRequest(route, { body: "a" })).toMatchObject({ headers: { "content-type": type }, body: "a" });
 });
 
-test("the fields of a form follow their encoding", async () => {
+test("form fields are serialized according to their OpenAPI encoding", async () => {
   const media = {
     schema: { properties: { photo: { type: "string", format: "binary" } } },
     encoding: {
@@ -125,7 +125,7 @@ test("Swagger 2 gives the same requests as OpenAPI 3", () => {
   });
 });
 
-describe("a description is found in", () => {
+describe("findDescription", () => {
   const description = { openapi: "3.0.0", paths: { "/notes": { get: {} } } };
   const json = JSON.stringify(description);
   test.each<[string, Record<string, string>]>([
@@ -158,7 +158,7 @@ describe("a description is found in", () => {
     ],
     ["the state of Redoc", { "/docs": `<script>const __redoc_state = {"spec":{"data":${json}}};</script>` }],
     ["a link of Redoc", { "/docs": '<redoc spec-url="spec"></redoc>', "/spec": json }],
-  ])("%s", async (_, pages) => {
+  ])("finds the OpenAPI document in %s", async (_, pages) => {
     const found = await findDescription((target) => {
       const text = pages[target] ?? "";
       const status = text === "" ? 404 : text.startsWith("to ") ? 301 : 200;
@@ -168,7 +168,7 @@ describe("a description is found in", () => {
   });
 });
 
-describe("the requests of trials", () => {
+describe("requests generated for a search", () => {
   /** @param answers the body for each operation that the service accepts */
   async function prepared(table: Record<string, Shape>, answers: Fields, ids = {}) {
     const routes = withIdSources(withCreations(routesOf(descriptionOf(table))), ids);
@@ -216,20 +216,20 @@ describe("the requests of trials", () => {
       { lines: [{ _id: "string", name: "string" }] },
       { lines: [{ _id: "p1" }] },
     ],
-  ])("name seed data %s", async (_, others, shape, expected, style = 0) => {
+  ])("refer to seed data %s", async (_, others, shape, expected, style = 0) => {
     const table = { ...others, "GET /products": null, "POST /orders": shape };
     const bodyOf = await prepared(table, { "get-products": seeds });
     expect(bodyOf("post-orders", { style })).toMatchObject(expected);
   });
 
-  test("keep a shared resource, although they ask for the second one", async () => {
+  test("keep a shared resource's id even when the second resource is requested", async () => {
     const table = { "GET /products": null, "POST /orders": { productId: "string" } } as const;
     const bodyOf = await prepared(table, { "get-products": seeds });
     expect(bodyOf("post-orders", { resource: 1 })).toEqual({ productId: "p2" });
     expect(bodyOf("post-orders", { resource: 1, shares: ["get-products-0"] })).toEqual({ productId: "p1" });
   });
 
-  test("take ids from the sources that are given", async () => {
+  test("take their ids from the routes configured in the ids option", async () => {
     const bodyOf = await prepared(
       {
         "POST /a/neu": {},
@@ -243,7 +243,7 @@ describe("the requests of trials", () => {
     expect(bodyOf("put-c")).toEqual({ x: "b1", y: ["a1"], z: "p1" });
   });
 
-  test("post the same tag under two titles", async () => {
+  test("can post two articles with the same tag but different titles", async () => {
     const bodyOf = await prepared(
       { "POST /articles": { article: { title: "string", tagList: ["string"] } } },
       {},
@@ -268,12 +268,12 @@ test.each([
   [{ ids: { "PUT /edit/:id": { id: "POST /new" } } }, /^ids: there is no operation "POST \/new"/],
   [{ ids: { "PUT /edit/{id}": { key: "POST /add" } } }, /has no parameter or field "key"/],
   [{ ids: { "POST /add": { parent: "PUT /edit/:id" } } }, /cannot give ids/],
-])("%j is refused", (given, message) => {
+])("the invalid override %j is rejected", (given, message) => {
   const routes = routesOf(descriptionOf({ "POST /add": { parent: "string" }, "PUT /edit/:id": {} }));
   expect(() => checkOverrides(routes, { bodies: {}, ids: {}, ...given })).toThrow(message);
 });
 
-test("a JSON Patch replaces a field that the resource is created with", () => {
+test("a generated JSON Patch replaces a field from the resource's creation body", () => {
   const route = tableRoutes({
     "POST /notes": { slug: "string", done: "boolean" },
     "PATCH /notes/:id": [{ op: "add|remove", path: "string" }],
@@ -283,7 +283,7 @@ test("a JSON Patch replaces a field that the resource is created with", () => {
   ]);
 });
 
-test("a collection that the client names is the same in later requests", () => {
+test("a client-chosen collection name is reused in later requests", () => {
   const routeOf = tableRoutes({
     "POST /classes/:className": {},
     "GET /classes/:className/:objectId": null,
@@ -303,6 +303,6 @@ test.each([
   [{ code: 1, message: "no such pad", data: null }, true],
   [{ code: 0, message: "done", data: null }, false],
   [{ code: 1, msg: "success", data: null }, false],
-])("whether %j is an error in spite of its status", (body, isError) => {
+])("isErrorBody tells from the body %j whether a success status hides an error", (body, isError) => {
   expect(isErrorBody(body)).toBe(isError);
 });

@@ -89,19 +89,19 @@ test.each<[string, object, unknown, unknown]>([
     { title: "", a: 1 },
   ],
   ["a pattern with needless escapes", { pattern: String.raw`^[\w-.]+\@\\d$` }, String.raw`a-b@\d`, "a b@1"],
-])("%s is checked", (_, schema, good, bad) => {
+])("schema validation enforces %s", (_, schema, good, bad) => {
   const { fits, response } = described(schema);
   expect([fits(good), fits(bad)]).toEqual([true, false]);
   expect(uncheckedKeywords([response])).toEqual([]);
 });
 
-test("OpenAPI 3.0 ignores what stands beside a $ref, and the user is told", () => {
+test("in OpenAPI 3.0, keywords next to a $ref are ignored and reported", () => {
   const { fits, ignored } = described({ ...book, nullable: true }, "3.0.3");
   expect([{ title: "a" }, null, { isbn: 1 }].map(fits)).toEqual([true, true, false]);
   expect(ignored).toEqual(["properties", "required"]);
 });
 
-test("a schema in another file refers to that file", () => {
+test("a local reference in a schema from another file resolves within that file", () => {
   const folder = writeProject({ "in/b.yaml": "A: { $ref: '#/B', minimum: 1 }\nB: { type: integer }" });
   const { document } = readDescription(
     { openapi: "3.1.0", schema: { $ref: "in/b.yaml#/A" } },
@@ -134,7 +134,7 @@ test.each<[object, unknown, string[]]>([
     {},
     ["discriminator", "oneOf (counts as anyOf)"],
   ],
-])("what cannot be checked of %j is named, and raises no alarm", (schema, value, unchecked) => {
+])("unsupported keywords in %j are listed, and do not fail validation", (schema, value, unchecked) => {
   const { fits, response } = described(schema);
   expect(fits(value)).toBe(true);
   expect(uncheckedKeywords([response])).toEqual(unchecked);
@@ -169,7 +169,7 @@ describe("a response", () => {
   });
 });
 
-describe("a request", () => {
+describe("a generated request", () => {
   const bodiesOf = (route: Route) =>
     Array.from({ length: 12 }, (_, seed) => drawInput(route, new Map(), seed).body);
 
@@ -183,7 +183,7 @@ describe("a request", () => {
     },
     { allOf: [{ enum: ["a", "b"] }, { enum: ["b", "c", "d"] }] },
     { allOf: [{ items: { type: "integer" } }, { items: { minimum: 200 } }] },
-  ])("fits all parts of %j", (schema) => {
+  ])("satisfies every subschema of %j", (schema) => {
     const { route, fits } = described(schema);
     expect(bodiesOf(route).filter((body) => !fits(body))).toEqual([]);
   });
@@ -192,7 +192,7 @@ describe("a request", () => {
     { allOf: [ref("Id")] },
     { ...ref("Text"), readOnly: true },
     { oneOf: [ref("Id"), { type: "null" }] },
-  ])("has writeOnly fields, and lacks the field %j, also from an example", (id) => {
+  ])("includes writeOnly fields and omits the readOnly field %j, even if an example has it", (id) => {
     const schema = {
       required: ["id", "password"],
       properties: { id, password: ref("Secret") },
@@ -202,7 +202,7 @@ describe("a request", () => {
       expect(body).toEqual({ password: expect.any(String) });
   });
 
-  test("sends a file for a $ref with a description", () => {
+  test("sends a file for a $ref to a binary schema that has a description next to it", () => {
     const { route } = described(
       { properties: { a: { ...ref("File"), description: "" } } },
       "3.1.0",

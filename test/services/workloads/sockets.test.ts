@@ -26,7 +26,7 @@ test.each([
   [{ type: "saved" }, 202],
   [{ type: "error" }, 400],
   [{ id: 7, error: "conflict" }, 400],
-])("the reply %j gives a message the status %i", async (data, status) => {
+])("the WebSocket reply %j maps to the status %i", async (data, status) => {
   const server = new WebSocketServer({ host: "127.0.0.1", port: 0 });
   server.on("connection", (socket) => socket.on("message", (bytes) => socket.send(bytes)));
   await once(server, "listening");
@@ -49,7 +49,7 @@ test.each([
   ).toBe(status);
 });
 
-test("polling gives the handshake and each event, also if an acknowledgement is seen first", () => {
+test("socket.io polling yields the handshake and each event, even if an ack is seen first", () => {
   const sockets = new SocketRequests();
   function poll(method: string, text: string) {
     const [url, body] = ["http://localhost/io/?EIO=4&transport=polling&sid=s&t=x&team=a", btoa(text)];
@@ -83,7 +83,7 @@ test("polling gives the handshake and each event, also if an acknowledgement is 
   ]);
 });
 
-test("a step gets the earlier subscriptions of its own socket, and a listener does not leave", () => {
+test("a socket step repeats the earlier subscriptions of its namespace, except for leave", () => {
   const steps = parseScript(`requests:
     - { name: listen, request: SOCKETIO /io/ }
     - { name: other, request: "EMIT /io/#/admin#join" }

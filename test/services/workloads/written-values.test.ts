@@ -14,7 +14,7 @@ const sent = (fields: string, request?: string) => encoded(defined(stepsOf(field
 
 test.each(
   "01234 1e3 0x10 0o17 1.10 1.0 -0 +4860123 9007199254740993 .inf 12e999 True false null ~ 7".split(" "),
-)("%s is sent as it is written", (value) => {
+)("the YAML value %s is sent verbatim in queries, headers and forms", (value) => {
   const pair = `v=${encodeURIComponent(value)}`;
   expect(
     sent(`query: { v: ${value} }\nheaders: { v: ${value} }\nform: { v: [${value}, ${value}] }`),
@@ -31,14 +31,14 @@ test.each(
   expect(parseScript(scriptText(steps))).toEqual(steps);
 });
 
-test("an empty field is empty, an alias keeps its digits, and a name may repeat after the path", () => {
+test("an empty YAML field stays empty, an alias keeps leading zeros, and a query name may repeat", () => {
   expect(sent("query: { a: &zip 007 }\nform:\n  note:\n  zip: *zip", "POST /a/01?t=1&t=02")).toMatchObject({
     target: "/a/01?t=1&t=02&a=007",
     body: "note=&zip=007",
   });
 });
 
-test("in JSON, what is no JSON number is a string", () => {
+test("a YAML value that is not a valid JSON number is sent as a JSON string", () => {
   const list = "[01234, +4860123, 0x10, 9007199254740993, .nan, 1.10, 1e3, -2, 0, true, ~]";
   const json = '["01234","+4860123","0x10","9007199254740993",".nan",1.1,1000,-2,0,true,null]';
   expect(sent(`json: ${list}`).body).toBe(json);
@@ -47,7 +47,7 @@ test("in JSON, what is no JSON number is a string", () => {
   );
 });
 
-test("a no-break space or a fence is named", () => {
+test("a no-break space or a Markdown fence in a request file is reported with its line", () => {
   expect(() => stepsOf("form:\n  a: 1\n  \u00A0b: 2")).toThrow("line 5: a no-break space");
   expect(() => stepsOf("form:\u00A0{ a: 1 }\nas: b")).toThrow("line 3: a no-break space");
   expect(() => parseScript("```yaml\nrequests:\n  - request: GET /a\n```\n")).toThrow(
@@ -61,13 +61,13 @@ const SAVED: [string, (text: string) => Buffer][] = [
   ["lines of spaces", (text) => Buffer.from(` \t\n${text.replaceAll("\n", " \n  \n")}`)],
 ];
 
-test.each(SAVED)("the private files beside a machine file may have %s", (_, save) => {
+test.each(SAVED)("env files and private value files are read correctly with %s", (_, save) => {
   expect(parseEnvFile(save("A='pä$s#'\nB='${A}'\nC=3\n"))).toEqual({ A: "pä$s#", B: "${A}", C: "3" });
   const folder = writeProject({ ".cache-sim/a.json": "" });
   writeFileSync(join(folder, ".cache-sim/a.json"), save('{"post":\n["ä"]}\n'));
   expect(readValues(join(folder, "a.yaml"))).toEqual(new Map([["post", ["ä"]]]));
 });
 
-test("an env file in another encoding is refused with the place", () => {
+test("a Latin-1 env file is rejected with the position of the invalid byte", () => {
   expect(() => parseEnvFile(Buffer.from("A=1\nB=pä\n", "latin1"))).toThrow("env file:2:4: not UTF-8 text");
 });

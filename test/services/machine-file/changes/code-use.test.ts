@@ -29,7 +29,7 @@ function started() {
   return { use, process, run, send };
 }
 
-test("an operation gets what runs until the next request, but not what runs in an overlap", () => {
+test("code is attributed to an operation until the next request, except while requests overlap", () => {
   const { use, run, send } = started();
   send("A")();
   run("a", "login", "job");
@@ -50,7 +50,7 @@ test("an operation gets what runs until the next request, but not what runs in a
   expect(use.take()).toEqual({ operations: new Set(["B"]), code: new Set(["b"]) });
 });
 
-test("what has run for only one request counts for as long as its process is up", () => {
+test("ranOnce lists code that ran for only one request, until its process exits", () => {
   const { use, process, run, send } = started();
   send("A")();
   run("a", "lazy", "lazy");

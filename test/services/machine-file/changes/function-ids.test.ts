@@ -29,12 +29,12 @@ test.each([
   ["field = 3", "field = 4", ["outside"]],
   ["function first(", "async function first(", ["outside"]],
   ["first(a", "first(b, a", ["outside"]],
-])("%s to %j changes %j", (old, edited, changed) => {
+])("editing %s to %j changes the function ids of %j", (old, edited, changed) => {
   expect(changedBy(old, edited)).toEqual(changed);
 });
 
 test.each([TEXT, "return function () {};", "export default async () => await (() => {})();"])(
-  "each function that has a counter has an id: %s",
+  "each instrumented function gets a distinct id: %s",
   (text) => {
     const counted = defined(addCounters(text)).points.filter(([kind]) => kind === "function");
     expect(new Set(partsOf(text).functions).size).toBe(counted.length);

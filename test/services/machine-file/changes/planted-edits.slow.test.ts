@@ -36,7 +36,7 @@ async function search(scenario = "races") {
   return { ...ended, unchanged, searched: namesOf(table), failed, warnings };
 }
 
-test("the first search takes all pairs, and a harmless edit only those of its handler", async () => {
+test("--changed first searches all request pairs, then only those of an edited handler", async () => {
   expect(await search()).toMatchObject({
     code: 0,
     unchanged: 0,
@@ -53,38 +53,44 @@ test("the first search takes all pairs, and a harmless edit only those of its ha
   expect(again.stdout).toContain("no unexpected violation; 1 run,");
 });
 
-test("a middleware, a branch that only an overlap reaches, and a worker's job, all with the same calls", async () => {
+test("--changed finds races added to a middleware, a conflict-only branch and a worker's job", async () => {
   edit("server.mjs", "(latest = latest.then(handler, handler))", "handler()");
   edit("server.mjs", 'add("seats", seen)', 'write("seats", seen + 1)');
   edit("worker.mjs", "set n = n + 1 where n >= $1", "set n = $1::int + 1");
   expect(await search()).toMatchObject({ code: 1, unchanged: 5, failed: ["mails", "seats", "stock"] });
 });
 
-test.runIf(isFull)("a failure stays while nothing changes", async () => {
+test.runIf(isFull)("--changed reports earlier failures again when nothing has changed", async () => {
   expect(await search()).toMatchObject({ code: 1, unchanged: 5, failed: ["mails", "seats", "stock"] });
 });
 
-test.runIf(isFull)("a handler and a shared helper that were in no pair", async () => {
-  restore();
-  edit("server.mjs", 'add("views")', 'write("views", (await read("views")) + 1)');
-  edit("server.mjs", "await add(table)", "await write(table, (await read(table)) + 1)");
-  expect(await search()).toMatchObject({ code: 1, unchanged: 1, failed: ["likes", "shares", "views"] });
-});
+test.runIf(isFull)(
+  "--changed finds races added to a handler and a shared helper that were not searched before",
+  async () => {
+    restore();
+    edit("server.mjs", 'add("views")', 'write("views", (await read("views")) + 1)');
+    edit("server.mjs", "await add(table)", "await write(table, (await read(table)) + 1)");
+    expect(await search()).toMatchObject({ code: 1, unchanged: 1, failed: ["likes", "shares", "views"] });
+  },
+);
 
-test.runIf(isFull)("a dropped unique index", async () => {
-  restore();
-  edit("schema.sql", "create unique index", "create index");
-  expect(await search()).toMatchObject({ code: 1, unchanged: 0, failed: ["claims"] });
-});
+test.runIf(isFull)(
+  "--changed searches everything and finds the race after a unique index is dropped",
+  async () => {
+    restore();
+    edit("schema.sql", "create unique index", "create index");
+    expect(await search()).toMatchObject({ code: 1, unchanged: 0, failed: ["claims"] });
+  },
+);
 
-test.runIf(isFull)("a constant outside of functions", async () => {
+test.runIf(isFull)("--changed searches everything after a top-level constant is edited", async () => {
   edit("server.mjs", "VOTES_ARE_ATOMIC = true", "VOTES_ARE_ATOMIC = false");
   const found = await search();
   expect(found).toMatchObject({ code: 1, unchanged: 0, failed: ["claims", "votes"] });
   expect(found.stderr).toContain("since server.mjs has changed outside of functions");
 });
 
-test.runIf(isFull)("partial failures are skipped alike", async () => {
+test.runIf(isFull)("--changed skips unchanged partial-failure cases and keeps their warnings", async () => {
   restore();
   const first = await search("partial-failures");
   edit("server.mjs", 'await add("views");', 'await add("views"); return 1;');

@@ -50,11 +50,14 @@ test.each<[string, Extra, boolean]>([
   ["a limit that takes no call", (_, count) => count >= 3 && 409, false],
   ["late work", ({ after: later, read }) => later(3000, () => read("tags")), false],
   ["state in memory", ({ memory }) => void memory.set("last", "note"), false],
-])("%s", async (_, extra, isSame) => {
-  expect((await after(extra)).isSame).toBe(isSame);
-});
+])(
+  "re-checking an edited handler decides whether the cached survey is still valid: %s",
+  async (_, extra, isSame) => {
+    expect((await after(extra)).isSame).toBe(isSame);
+  },
+);
 
-test("only the trials of the changed operation are sent, and one without any is not vouched for", async () => {
+test("only the changed operation's requests are resent, and an unsurveyed operation counts as changed", async () => {
   const { isSame, sent } = await after(undefined, "POST /tags");
   expect([isSame, sent.has(SETUP), sent.has("POST /tags"), sent.has("POST /notes")]).toEqual([
     true,
