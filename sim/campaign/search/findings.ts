@@ -43,6 +43,11 @@ export interface Finding extends Omit<CampaignRow, "replication" | "tally" | "is
   readonly violation: Violation | null;
   /** For services: the explanation and source line, if this finding is the example for its cause. */
   readonly diagnosis?: Diagnosis;
+  /**
+   * The name of the finding's plan in the folder `findings`, if its seed cannot replay it. That is so after a survey that left
+   * out routes, because the next survey numbers the request pairs differently.
+   */
+  readonly savedPlan?: string;
   /** Explains why the failure counts as new or as already known. Set only if the campaign was compared with a baseline. */
   readonly comparison?: string | undefined;
   /** The first event that differed when the run was repeated, if it is known. */

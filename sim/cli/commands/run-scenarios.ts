@@ -189,7 +189,11 @@ function campaignDocument(
 function failureLines(job: FileJob, { tally }: SeedResults, isExpected: IsExpected): string[] {
   return rowFindings(rowOf(job, tally, false), isExpected)
     .filter((each) => !each.isExpected)
-    .map((each) => `${visible(each.name)} failed: ${findingCommand(each, job.file, job.invariantFiles)}`);
+    .map((each) =>
+      job.trials?.isCut === true
+        ? `${visible(each.name)} failed. The report will name the plan that replays it.`
+        : `${visible(each.name)} failed: ${findingCommand(each, job.file, job.invariantFiles)}`,
+    );
 }
 
 /**

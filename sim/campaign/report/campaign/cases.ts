@@ -7,7 +7,7 @@ import { type FindingGroup, findingIdentity, groupFindings } from "../../search/
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { isUnchanged } from "../../trials/trial-tally.ts";
-import { releaseFlags, replayCommand, overrideFlags } from "../text/command-line.ts";
+import { commandLine, releaseFlags, replayCommand, overrideFlags } from "../text/command-line.ts";
 import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -170,11 +170,13 @@ export function storyText(story: CaseStory | null): string[] {
 }
 
 export function findingCommand(
-  { policy, system, strategy, monitors, releases, seed, kind, name, violation }: Finding,
+  { policy, system, strategy, monitors, releases, seed, kind, name, violation, savedPlan }: Finding,
   file: string,
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
   flags: readonly string[] = [],
 ): string {
+  if (savedPlan !== undefined)
+    return commandLine(["npx", "cache-sim", "replay", `reports/findings/${savedPlan}`, ...flags]);
   const named = violation?.isLater === true && invariantFiles.length === 0 ? [name] : invariantFiles;
   const invariants = named.flatMap((each) => ["--invariant", each]);
   return replayCommand(file, { policy, system }, seed, [

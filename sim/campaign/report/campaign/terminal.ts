@@ -1,9 +1,9 @@
 /** Renders a campaign's report for the terminal, except for the closing summary. */
+import { basename } from "node:path";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
-import { groupFindings } from "../../search/finding-groups.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { emptyTally, mergeTallies } from "../../search/tally.ts";
@@ -28,7 +28,7 @@ import { renderFindings } from "./findings.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
 import { renderWarnings } from "./warnings.ts";
-import { isTrialScenario, UNSURVEYED } from "../../trials/trials.ts";
+import { isTrialScenario } from "../../trials/trials.ts";
 import { wrap } from "../text/wrap.ts";
 import type { ReportDetails } from "./report-details.ts";
 
@@ -54,14 +54,11 @@ export function renderCampaign(
   const { rows, campaign, isComplete } = document;
   const findings = documentFindings(document);
   const fileOf = (finding: Finding): string => scenarioFileOf(document, finding);
-  // A survey that left out routes numbers its pairs differently from a later one, so only the saved plan replays its finding.
-  const skipped = rows.flatMap(({ tally }) => trialCountsOf(tally)?.skipped ?? []);
-  const isCut = skipped.some(({ why }) => why === UNSURVEYED);
   const commandOf = (finding: Finding): string => {
-    const plan = isCut ? findingFiles?.get(groupFindings([finding], findings)[0]?.id ?? "") : undefined;
-    return plan
-      ? commandLine(["npx", "cache-sim", "replay", plan])
-      : findingCommand(finding, fileOf(finding), invariantFiles);
+    const plan = [...(findingFiles?.values() ?? [])].find((file) => basename(file) === finding.savedPlan);
+    return plan === undefined
+      ? findingCommand(finding, fileOf(finding), invariantFiles)
+      : commandLine(["npx", "cache-sim", "replay", plan]);
   };
   const fullSections = (): string[] => [
     "",

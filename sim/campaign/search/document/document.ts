@@ -13,8 +13,9 @@ import type { System } from "../../../engine/contract/system.ts";
 import { reachableIn } from "../reachable.ts";
 import type { CampaignReport, CampaignRow, StoppedBy } from "../ledger.ts";
 import { identify, type JobIdentity } from "./identity.ts";
-import { checkedIn } from "../../trials/trials.ts";
-import type { FaultCounts, RaceCounts } from "../../trials/trial-tally.ts";
+import { checkedIn, UNSURVEYED } from "../../trials/trials.ts";
+import { type FaultCounts, type RaceCounts, trialCountsOf } from "../../trials/trial-tally.ts";
+import { groupFindings } from "../finding-groups.ts";
 import { type Diagnosis, diagnosisOf } from "../diagnosis.ts";
 
 export const DOCUMENT_KIND = "cache-sim campaign";
@@ -245,7 +246,18 @@ export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument
     const diagnosis = diagnosisOf(diagnoses, finding);
     return diagnosis === undefined ? finding : { ...finding, diagnosis };
   });
-  return [...untestedFindings(rows), ...diagnosed];
+  const isSurveyCut = rows.some(({ tally }) =>
+    trialCountsOf(tally)?.skipped?.some(({ why }) => why === UNSURVEYED),
+  );
+  return [...untestedFindings(rows), ...(isSurveyCut ? withSavedPlans(diagnosed) : diagnosed)];
+}
+
+function withSavedPlans(findings: readonly Finding[]): Finding[] {
+  const groups = groupFindings(findings.filter(({ isExpected }) => !isExpected));
+  return findings.map((finding) => {
+    const group = groups.find((each) => each.findings.includes(finding));
+    return group === undefined ? finding : { ...finding, savedPlan: `${group.id}.plan.json` };
+  });
 }
 
 export function expectationIn({ mustHold }: DocumentRow, isStrict: boolean): IsExpected {

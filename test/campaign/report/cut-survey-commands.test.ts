@@ -1,0 +1,32 @@
+import { expect, test } from "vitest";
+import { findingCommand } from "../../../sim/campaign/report/campaign/cases.ts";
+import { type CampaignDocument, documentFindings } from "../../../sim/campaign/search/document/document.ts";
+import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
+import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import { UNSURVEYED } from "../../../sim/campaign/trials/trials.ts";
+
+function findingsAfterSkipping(why: string) {
+  const errors = [{ name: "TypeError", shape: ["x"], seedCount: 1, seed: 3, example: "x is undefined" }];
+  const races = { pairs: 4, skipped: [{ request: "POST /orders", why }] };
+  const tally = { ...emptyTally, seedCount: 4, errors, races };
+  const rows = [{ scenario: "races", policy: "./shop.sim.ts", tally, mustHold: [] }];
+  return documentFindings({
+    rows,
+    campaign: { shard: null, isStrict: false },
+  } as unknown as CampaignDocument);
+}
+
+test("a finding is replayed from its saved plan if the survey left out routes, because its seed may name another pair", () => {
+  const findings = findingsAfterSkipping(UNSURVEYED);
+  expect(findings.map((finding) => findingCommand(finding, "races"))).toEqual(
+    groupFindings(findings).map(({ id }) => `npx cache-sim replay reports/findings/${id}.plan.json`),
+  );
+  expect(findings).toHaveLength(1);
+});
+
+test("a finding is replayed by its seed if a route was skipped for another reason than time", () => {
+  const findings = findingsAfterSkipping("it never succeeded");
+  expect(findings.map((finding) => findingCommand(finding, "races"))).toEqual([
+    expect.stringMatching(/^npx cache-sim replay races .*--seed 3$/),
+  ]);
+});
