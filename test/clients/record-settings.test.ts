@@ -5,11 +5,12 @@ import { afterAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { loadServices } from "../../sim/services/machine-file/bind-services.ts";
 import { copyStore } from "../../sim/services/record/stores/copy-store.ts";
-import type { Peer, StoreProtocol } from "../../sim/services/databases/live/peer.ts";
+import type { Peer } from "../../sim/services/databases/live/peer.ts";
 import { defined } from "../support/defined.ts";
 import { isFull } from "../support/depth.ts";
 import { outputOf } from "../support/long-call.ts";
 import { PASSWORD as password, startStore } from "../support/real-stores.ts";
+import type { DatabaseKind } from "../../sim/services/backends/needs.ts";
 
 type Job = readonly [driver: string, options: unknown, statements: readonly unknown[]];
 
@@ -34,13 +35,13 @@ async function start(...args: Parameters<typeof startStore>): Promise<number> {
 }
 
 /** @returns the text of the copy */
-async function copy(protocol: StoreProtocol, port: number, login: Partial<Peer>): Promise<string> {
+async function copy(protocol: DatabaseKind, port: number, login: Partial<Peer>): Promise<string> {
   const options = { without: [], bytesMax: 1e6, code: ["test/clients/record-settings.test.ts"] };
   await copyStore({ protocol, host, port, isTls: false, ...login }, join(folder, protocol), options);
   return readFileSync(join(folder, protocol), "latin1");
 }
 
-function machineFile(kind: StoreProtocol, options: object = {}): string {
+function machineFile(kind: DatabaseKind, options: object = {}): string {
   const file = `${folder}/${++fileCount}.sim.mjs`;
   writeFileSync(
     file,

@@ -8,12 +8,13 @@ import { readCopies } from "../../sim/services/backends/copies.ts";
 import { createPseudonymizer } from "../../sim/services/databases/privacy/pseudonyms.ts";
 import type { Data } from "../../sim/engine/contract/history.ts";
 import { copyStore, measureStore } from "../../sim/services/record/stores/copy-store.ts";
-import type { Peer, StoreProtocol } from "../../sim/services/databases/live/peer.ts";
+import type { Peer } from "../../sim/services/databases/live/peer.ts";
 import { copyExtension, storeMachineOf } from "../../sim/services/record/stores/store-machine.ts";
 import { defined } from "../support/defined.ts";
 import { isFull } from "../support/depth.ts";
 import { outputOf } from "../support/long-call.ts";
 import { PASSWORD as password, type RealStore, startStore } from "../support/real-stores.ts";
+import type { DatabaseKind } from "../../sim/services/backends/needs.ts";
 
 type Job = readonly [driver: string, options: unknown, statements: readonly unknown[]];
 
@@ -69,12 +70,12 @@ async function reported(peer: Peer, text: string): Promise<string> {
   const file = join(folder, `${++fileCount}${copyExtension(peer)}`);
   await copyStore(peer, file, ALL);
   return createPseudonymizer(
-    readCopies("./any.sim.ts", peer.protocol as StoreProtocol, file),
+    readCopies("./any.sim.ts", peer.protocol as DatabaseKind, file),
     [],
   )(text).replaceAll(/\[private-\w+\]/g, "#");
 }
 
-function serverOf(kind: StoreProtocol, fill: (store: RealStore) => Promise<void>): RealStore {
+function serverOf(kind: DatabaseKind, fill: (store: RealStore) => Promise<void>): RealStore {
   const store = {} as RealStore;
   beforeAll(async () => fill(Object.assign(store, await startStore(kind))));
   afterAll(() => store.stop());

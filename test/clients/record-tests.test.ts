@@ -2,11 +2,11 @@
 import { appendFileSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
-import type { StoreProtocol } from "../../sim/services/databases/live/peer.ts";
 import { bin, execute } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 import { PASSWORD, startStore } from "../support/real-stores.ts";
 import { projectOf } from "../support/user-project.ts";
+import type { DatabaseKind } from "../../sim/services/backends/needs.ts";
 
 const { nodeBinary } = (await import(resolve(".ci/node-binary.js"))) as {
   nodeBinary: (major: string) => string;
@@ -27,7 +27,7 @@ const RUNNERS = {
   ],
 } as const;
 
-async function portOf(kind: StoreProtocol | "sqlite"): Promise<number> {
+async function portOf(kind: DatabaseKind | "sqlite"): Promise<number> {
   if (kind === "sqlite") return 0;
   const store = await startStore(kind);
   onTestFinished(() => store.stop());
@@ -45,7 +45,7 @@ async function portOf(kind: StoreProtocol | "sqlite"): Promise<number> {
 async function seats(
   runner: keyof typeof RUNNERS,
   FRAMEWORK: string,
-  STORE: StoreProtocol | "sqlite",
+  STORE: DatabaseKind | "sqlite",
   scripts: object = { start: "node boot.js" },
 ) {
   const [command, code] = RUNNERS[runner];

@@ -6,8 +6,7 @@ import { createServer } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { findProgram } from "../../sim/services/backends/installed/software.ts";
-import { NEEDS } from "../../sim/services/backends/needs.ts";
-import type { StoreProtocol } from "../../sim/services/databases/live/peer.ts";
+import { type DatabaseKind, NEEDS } from "../../sim/services/backends/needs.ts";
 import { TEST_IDENTITY } from "./certificates.ts";
 
 export const PASSWORD = "p@ss wörd/1";
@@ -38,7 +37,7 @@ async function freePort(from: number): Promise<number> {
 
 /** PostgreSQL has the user `postgres`, MariaDB `app`, and Redis its default one. MongoDB is a set `dev` that is not initiated. */
 export async function startStore(
-  kind: StoreProtocol,
+  kind: DatabaseKind,
   { flags = [] as string[], locale = "--no-locale --locale-provider=icu --icu-locale=en-US" } = {},
 ): Promise<RealStore> {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-test-"));

@@ -36,3 +36,6 @@ export function* readResp(input: Input, options: RespOptions = {}): Reading<Resp
     items.push(yield* readResp(input, options));
   return type === "|" ? yield* readResp(input, options) : items;
 }
+
+export const startsRespCommand = (bytes: Buffer): boolean =>
+  /^\*\d+\r\n/.test(bytes.toString("latin1", 0, 32));

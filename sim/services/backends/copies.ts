@@ -5,12 +5,13 @@ import { tryJson } from "../../engine/text/try-json.ts";
 import { dirname, resolve } from "../nodejs/host/paths.ts";
 import { BackendError } from "./backend-error.ts";
 import type { ServerProfile } from "./settings/profile.ts";
+import type { DatabaseKind } from "./needs.ts";
 
 /** Paths of database copies, relative to the machine file's folder. */
 export type Data = string | readonly string[];
 
 export interface CopyHead {
-  readonly kind: "postgres" | "mysql" | "mongodb" | "redis";
+  readonly kind: DatabaseKind;
   readonly database?: string | undefined;
   /** The recorded login, for servers that check credentials. */
   readonly user?: string | undefined;
@@ -40,7 +41,7 @@ const RECORD_AGAIN = "run `cache-sim record` to make it";
 export const headLine = (head: CopyHead): string => `${MARK}${JSON.stringify(head)}\n`;
 
 /** @param file the machine file, which paths are relative to @throws BackendError */
-export function readCopies(file: string, kind: CopyHead["kind"], data: Data = []): Copy[] {
+export function readCopies(file: string, kind: DatabaseKind, data: Data = []): Copy[] {
   return [data].flat().map((name) => {
     const bytes = readBytes(resolve(dirname(file), name), name);
     const end = bytes.indexOf("\n");
@@ -52,7 +53,7 @@ export function readCopies(file: string, kind: CopyHead["kind"], data: Data = []
 }
 
 /** Reads the copies lazily, because some commands only need to know which server a machine uses. */
-export function copiesOnDemand(file: string, kind: CopyHead["kind"], data: Data = []): () => Copy[] {
+export function copiesOnDemand(file: string, kind: DatabaseKind, data: Data = []): () => Copy[] {
   let copies: Copy[] | undefined;
   return () => (copies ??= readCopies(file, kind, data));
 }

@@ -64,6 +64,9 @@ export const NEEDS = {
   sqlite: { title: "SQLite" },
 } as const satisfies Record<string, Need>;
 
+/** The database servers that a machine can run. Each has a folder in `databases/`, and an entry in each table of its `registry/`. */
+export type DatabaseKind = Exclude<BackendName, "pglite" | "s3" | "smtp" | "sqlite">;
+
 export type BackendName = keyof typeof NEEDS;
 
 export const BACKEND_NAMES = Object.keys(NEEDS) as readonly BackendName[];

@@ -2,6 +2,7 @@
 import type { HttpCall } from "./http/http-settings.ts";
 import type { RecordedProvider } from "./http/recorded-provider.ts";
 import type { Connection } from "./installed/connection.ts";
+import type { DatabaseKind } from "./needs.ts";
 
 /** The store is down, starting or locked. A later attempt may succeed. */
 export class UnavailableError extends Error {
@@ -9,7 +10,10 @@ export class UnavailableError extends Error {
 }
 
 export type StoreAccess =
-  ServerAccess | RouteAccess | ObjectAccess | { readonly kind: "smtp"; readonly mails: Mail[] };
+  | ServerAccess
+  | RouteAccess
+  | ObjectAccess
+  | { readonly kind: "smtp"; readonly mails: Mail[] };
 
 export interface ClientHook {
   /** Called just before the store serves a client. The callback may query the store. */
@@ -18,7 +22,7 @@ export interface ClientHook {
 
 /** The simulator's own connection to a database. Use it only while handling an event of the database's machine. */
 export interface ServerAccess extends ClientHook {
-  readonly kind: "postgres" | "mysql" | "mongodb" | "redis";
+  readonly kind: DatabaseKind;
   /** The database that the machine file names. */
   readonly database?: string | undefined;
   readonly password?: string | undefined;

@@ -17,9 +17,9 @@ import {
 import { Input } from "../../engine/wire/input.ts";
 import { type Attribution, canFail, type LiveCall } from "./live-call.ts";
 import { detect } from "./protocols/detect.ts";
-import { prolongPostgres } from "../databases/real-errors.ts";
 import type { Sender, StepNames } from "./steps.ts";
 import { bytesText } from "../wire/values.ts";
+import { prolongPostgres } from "../databases/postgres/decoder.ts";
 
 /** Called before a request or response is sent. */
 export type CallListener = (call: LiveCall, isAnswer: boolean, message: Outgoing | undefined) => void;

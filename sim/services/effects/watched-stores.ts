@@ -3,14 +3,11 @@ import type { BuiltWorld } from "../../engine/world/world.ts";
 import type { BackendProgram } from "../backends/backend-machine.ts";
 import type { ClientHook, ServerAccess, StoreAccess } from "../backends/store-access.ts";
 import { openFiles, type ProgramDisk, saveDisk } from "../stores/files.ts";
-import { openMongodb } from "../databases/mongodb/store.ts";
-import { openMysql } from "../databases/mysql/store.ts";
-import { openPostgres } from "../databases/postgres/store.ts";
 import { openMails, openObjects, openRoutes } from "../stores/providers.ts";
-import { openRedis } from "../databases/redis/store.ts";
 import { openSqlite } from "../databases/sqlite/store.ts";
 import type { Store } from "../stores/store.ts";
 import { dirname } from "../nodejs/host/paths.ts";
+import { STORES } from "../databases/registry/stores.ts";
 
 export interface WatchedMachine {
   readonly name: string;
@@ -32,8 +29,6 @@ export interface NamedStore {
   readonly hook?: ClientHook;
 }
 
-const SERVERS = { postgres: openPostgres, mysql: openMysql, mongodb: openMongodb, redis: openRedis };
-
 export function openStores(
   world: BuiltWorld,
   machines: readonly WatchedMachine[],
@@ -50,7 +45,7 @@ export function openStores(
     if (access.kind === "http") return { name, store: openRoutes(access) };
     if (access.kind === "smtp") return { name, store: openMails(access.mails) };
     if (access.kind === "s3") return { name, store: openObjects(access, diskVersion(name)) };
-    return { name, store: SERVERS[access.kind](access), server: access, hook: access };
+    return { name, store: STORES[access.kind](access), server: access, hook: access };
   }
 
   function ofProgram({ name, file, folder, port }: WatchedMachine): NamedStore[] {

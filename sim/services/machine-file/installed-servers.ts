@@ -1,14 +1,12 @@
 /** Determines which machines run a database server that is installed on this computer. */
 import type { InstalledServer } from "../backends/installed/installed-server.ts";
 import type { SetupStep } from "../backends/installed/prepare-files.ts";
-import { mongodbServer } from "../databases/mongodb/installed.ts";
-import { mysqlServer } from "../databases/mysql/installed.ts";
-import { postgresServer } from "../databases/postgres/installed.ts";
-import { redisServer } from "../databases/redis/installed.ts";
 import type { Setup } from "../backends/installed/setup.ts";
 import { addressingOf, environmentOf, loadSettingsOf, locateProgram, textsOf } from "./service-machines.ts";
 import type { Machine } from "./service-system.ts";
 import { resolve } from "../nodejs/host/paths.ts";
+import { DATABASE_KINDS } from "../databases/registry/addresses.ts";
+import { SERVERS } from "../databases/registry/servers.ts";
 
 /**
  * @param file the machine file
@@ -19,12 +17,10 @@ export function installedServerOf(
   [host, machine]: readonly [string, Machine],
   isReal = false,
 ): InstalledServer | null {
-  if ("mysql" in machine) return mysqlServer(resolve(file), machine.mysql);
-  if ("mongodb" in machine) return mongodbServer(resolve(file), host, machine.mongodb);
-  if ("redis" in machine) return redisServer(resolve(file), machine.redis);
-  if ("postgres" in machine && (isReal || machine.postgres.server === "installed"))
-    return postgresServer(resolve(file), machine.postgres);
-  return null;
+  const kind = DATABASE_KINDS.find((each) => each in machine);
+  const isPglite = "postgres" in machine && !isReal && machine.postgres.server !== "installed";
+  if (kind === undefined || isPglite) return null;
+  return SERVERS[kind](resolve(file), Reflect.get(machine, kind) as never, host);
 }
 
 /** @param machine a database machine @throws SystemFileError if a setup program cannot be found */

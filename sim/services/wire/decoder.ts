@@ -12,6 +12,12 @@ import type { BackendError } from "../../engine/world/moments.ts";
 
 export type Side = "client" | "server";
 
+/** Recognizes a protocol by the first write on a connection. */
+export interface FirstWrite {
+  readonly side: Side;
+  readonly matches: (bytes: Buffer) => boolean;
+}
+
 export interface Request extends CallMessage {
   readonly protocol: CallProtocol;
   readonly kind: string;
@@ -43,6 +49,9 @@ interface Substitute {
 }
 
 /**
+ * Makes a database call fail by replacing its request with one that raises an error. The server ends up in the same state as after
+ * a real error: PostgreSQL aborts the transaction, MySQL only the statement, and pipelined responses keep their order.
+ *
  * @param bytes end with the request's last message
  * @returns null if `bytes` holds only part of the request
  */
@@ -93,3 +102,15 @@ export const failure = (status: string, text: string): CallAnswer => ({
   summary: `${status} ${text}`,
   isError: true,
 });
+
+/** The offset of the last message in `bytes`, or null if that message is incomplete. */
+export function lastMessageAt(
+  bytes: Buffer,
+  headBytes: number,
+  lengthAt: (at: number) => number,
+): number | null {
+  const endOf = (at: number): number => (at + headBytes > bytes.length ? Infinity : at + lengthAt(at));
+  let last = 0;
+  while (endOf(last) < bytes.length) last = endOf(last);
+  return endOf(last) === bytes.length ? last : null;
+}

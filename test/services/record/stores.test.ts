@@ -2,12 +2,13 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { headLine, readCopies } from "../../../sim/services/backends/copies.ts";
 import { createAddressing } from "../../../sim/services/nodejs/net/addressing.ts";
-import { watchOf, type Watch } from "../../../sim/services/record/stores/logins.ts";
+import { watchOf } from "../../../sim/services/record/stores/logins.ts";
 import { type Peer, peerOfUrl, storeKey } from "../../../sim/services/databases/live/peer.ts";
 import { storeMachineOf } from "../../../sim/services/record/stores/store-machine.ts";
 import { inputOf } from "../../../sim/engine/wire/input.ts";
 import { defined } from "../../support/defined.ts";
 import { folderOf } from "../../support/folder-of.ts";
+import type { LoginWatch } from "../../../sim/services/databases/live/login-watch.ts";
 
 const peer = (url: string): Peer => defined(peerOfUrl(url));
 
@@ -58,7 +59,7 @@ test.each([
       client: inputOf(bytes),
       server: inputOf(bytes),
       found: (login) => void found.push(login),
-    } as Watch;
+    } as LoginWatch;
     watchOf(bytes, isFromClient)(watch).next();
     expect(found).toEqual([{ protocol }]);
   },

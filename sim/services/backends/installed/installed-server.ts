@@ -3,11 +3,12 @@ import type { ServerAccess } from "../store-access.ts";
 import type { Connection } from "./connection.ts";
 import type { Software } from "./software.ts";
 import type { SettingsTarget } from "../settings/match-settings.ts";
+import type { DatabaseKind } from "../needs.ts";
 
 export interface InstalledServer {
   readonly software: Software;
   /** The name of the `cache-sim/node` function that defines this kind of machine. */
-  readonly kind: ServerAccess["kind"];
+  readonly kind: DatabaseKind;
   /** The login that the simulator uses when it queries the server itself. */
   readonly login?: Pick<ServerAccess, "database" | "password">;
   /** The port that clients connect to on the simulated machine. */

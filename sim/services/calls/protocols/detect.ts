@@ -1,10 +1,7 @@
 import type { Decoder, Side } from "../../wire/decoder.ts";
 import { decodeHttp1 } from "./http1.ts";
 import { decodeHttp2 } from "./http2.ts";
-import { decodeMongodb, isMongodb } from "../../databases/mongodb/decoder.ts";
-import { decodeMysql, isMysqlGreeting } from "../../databases/mysql/decoder.ts";
-import { decodePostgres, isPostgres } from "../../databases/postgres/decoder.ts";
-import { decodeResp } from "../../databases/redis/decoder.ts";
+import { databaseDecoderOf } from "../../databases/registry/decoders.ts";
 
 /** The type, flags and stream id of the SETTINGS frame, which an HTTP/2 server may send before the client writes. */
 const SETTINGS = "\x04\0\0\0\0\0";
@@ -12,13 +9,7 @@ const SETTINGS = "\x04\0\0\0\0\0";
 /** Chooses the decoder from the first write on a connection. Ports are ignored, because programs can listen on any port. */
 export function detect(side: Side, bytes: Buffer): Decoder | null {
   const text = bytes.toString("latin1", 0, 65_536);
-  if (side === "server") {
-    if (text.startsWith(SETTINGS, 3)) return decodeHttp2;
-    return isMysqlGreeting(bytes) ? decodeMysql : null;
-  }
-  if (text.startsWith("PRI * HTTP/2")) return decodeHttp2;
-  if (/^[A-Z-]+ \S+ HTTP\/1/.test(text)) return decodeHttp1;
-  if (/^\*\d+\r\n/.test(text)) return decodeResp;
-  if (isPostgres(bytes)) return decodePostgres;
-  return isMongodb(bytes) ? decodeMongodb : null;
+  if (side === "server" ? text.startsWith(SETTINGS, 3) : text.startsWith("PRI * HTTP/2")) return decodeHttp2;
+  if (side === "client" && /^[A-Z-]+ \S+ HTTP\/1/.test(text)) return decodeHttp1;
+  return databaseDecoderOf(side, bytes) ?? null;
 }

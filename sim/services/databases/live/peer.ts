@@ -1,6 +1,10 @@
+/** Identifies the servers that a recorded program connected to, and parses database URLs. */
+import type { DatabaseKind } from "../../backends/needs.ts";
+import { ADDRESSES, DATABASE_KINDS } from "../registry/addresses.ts";
+
 /** A server that a recorded program connected to, as plain JSON. It may hold a password, so it never goes into git. */
 export interface Peer {
-  readonly protocol: StoreProtocol | "smtp" | "http" | "unknown";
+  readonly protocol: DatabaseKind | "smtp" | "http" | "unknown";
   /** The host name as the program wrote it. For a Unix socket it is `localhost`, and the port is 0. */
   readonly host: string;
   readonly port: number;
@@ -19,25 +23,10 @@ export interface Peer {
   /** MongoDB: the other `host:port` addresses at which the program connected to this replica set. */
   readonly seeds?: readonly string[];
 }
-
-export type StoreProtocol = keyof typeof STORE_PORTS;
-
-/** The port that each kind of simulated database server listens on. */
-export const STORE_PORTS = { postgres: 5432, mysql: 3306, mongodb: 27_017, redis: 6379 } as const;
-
-const SCHEMES: Readonly<Record<string, StoreProtocol>> = {
-  postgres: "postgres",
-  postgresql: "postgres",
-  mysql: "mysql",
-  mariadb: "mysql",
-  mongodb: "mongodb",
-  redis: "redis",
-  rediss: "redis",
-};
 const LOOPBACK = /^(?:localhost|127\.0\.0\.1|::1|0\.0\.0\.0)$/i;
 
-export const isStore = (peer: Peer): peer is Peer & { readonly protocol: StoreProtocol } =>
-  Object.hasOwn(STORE_PORTS, peer.protocol);
+export const isStore = (peer: Peer): peer is Peer & { readonly protocol: DatabaseKind } =>
+  Object.hasOwn(ADDRESSES, peer.protocol);
 
 export const addressOf = ({ host, port, path }: Pick<Peer, "host" | "port" | "path">): string =>
   path ?? `${host.includes(":") ? `[${host}]` : host}:${port}`;
@@ -61,14 +50,16 @@ export function storeKey(peer: Peer): string {
 export function peerOfUrl(text: string): Peer | undefined {
   try {
     const url = new URL(text.replace(/^(\w+:\/\/(?:[^/]*@)?[^,/?]*),[^/?]*/, "$1"));
-    const protocol = SCHEMES[url.protocol.slice(0, -1)];
+    const protocol = DATABASE_KINDS.find((kind) =>
+      ADDRESSES[kind].schemes.includes(url.protocol.slice(0, -1)),
+    );
     return protocol === undefined ? undefined : peerAt(protocol, url);
   } catch {
     return undefined;
   }
 }
 
-function peerAt(protocol: StoreProtocol, url: URL): Peer {
+function peerAt(protocol: DatabaseKind, url: URL): Peer {
   const option = (name: string): string | undefined => url.searchParams.get(name) ?? undefined;
   const [user = "", password = "", name = "", host = ""] = [
     url.username,
@@ -76,7 +67,7 @@ function peerAt(protocol: StoreProtocol, url: URL): Peer {
     url.pathname.slice(1),
     url.hostname.replaceAll(/[[\]]/g, ""),
   ].map(decodeURIComponent);
-  const port = Number(url.port) || STORE_PORTS[protocol];
+  const port = Number(url.port) || ADDRESSES[protocol].port;
   const socket = [option("socket"), option("host"), host].find((each) => each?.startsWith("/"));
   const isTls =
     url.protocol === "rediss:" ||
@@ -86,7 +77,8 @@ function peerAt(protocol: StoreProtocol, url: URL): Peer {
     option("sslaccept") === "accept_invalid_certs" ||
     option("tlsAllowInvalidCertificates") === "true" ||
     (option("sslmode") === "require" && option("sslaccept") !== "strict");
-  const database = protocol === "redis" ? "" : name || (protocol === "postgres" ? user : "");
+  const defaultName = protocol === "postgres" ? user : "";
+  const database = protocol === "redis" ? "" : name || defaultName;
   return {
     protocol,
     ...(socket === undefined

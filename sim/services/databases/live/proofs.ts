@@ -40,14 +40,3 @@ export function mysqlToken(algorithm: Algorithm, password: string, nonce: Buffer
   const twice = hash(algorithm, once);
   return xor(once, algorithm === "sha1" ? hash(algorithm, nonce, twice) : hash(algorithm, twice, nonce));
 }
-
-/** Extracts the authentication plugin and nonce from the server's greeting, or from its request to switch plugins. */
-export function mysqlChallenge(payload: Buffer): { readonly plugin: string; readonly nonce: Buffer } {
-  const at = payload.indexOf(0, 1) + 1;
-  if (payload[0] === 0xfe)
-    return { plugin: payload.toString("latin1", 1, at - 1), nonce: payload.subarray(at, at + 20) };
-  return {
-    plugin: payload.toString("latin1", at + 44).replace(/\0.*/s, ""),
-    nonce: Buffer.concat([payload.subarray(at + 4, at + 12), payload.subarray(at + 31, at + 43)]),
-  };
-}

@@ -1,12 +1,13 @@
 /** Copies a MongoDB database as the commands that recreate it. Documents stay raw BSON, which preserves their types. */
 import type { Document } from "bson";
-import { bson } from "./installed.ts";
-import { HEAD_BYTES, opMsg, readMongodb } from "./wire.ts";
 import { type Connection, logInByScram } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
 import { mongodbDigest } from "../live/proofs.ts";
+import type { OpenRows, Rows } from "../live/read-rows.ts";
 import { forLogin, type Source, type Target } from "../live/source.ts";
+import { ANY_MEMBER, bson, EXACT, replyOf, requestOf, visibleCollection } from "./client.ts";
 import { mongodbProfile } from "./settings.ts";
+import { readMongodb } from "./wire.ts";
 
 type Run = (command: Document, isRaw?: boolean) => Promise<Document>;
 
@@ -17,20 +18,11 @@ const BATCH_COUNT = 10_000;
 /** Index options that the server adds when listing indexes, and that must not be passed back to `createIndexes`. */
 const DERIVED = new Set(["ns", "v", "background"]);
 
-const exact = (bytes: Uint8Array): Document =>
-  bson().deserialize(bytes, { promoteValues: false, bsonRegExp: true });
-
-export async function connectMongodb(connection: Connection): Promise<{ run: Run; hello: Document }> {
+async function connectMongodb(connection: Connection): Promise<{ run: Run; hello: Document }> {
   const { database = "test", isTls, user, authSource = "admin" } = connection.peer;
   const run: Run = async (command, isRaw = false) => {
-    const request = bson().serialize({
-      ...command,
-      $db: command["$db"] ?? database,
-      $readPreference: { mode: "primaryPreferred" },
-    });
-    const answer = await connection.ask(opMsg(request), readMongodb);
-    const fieldsAsRaw = { firstBatch: isRaw, nextBatch: isRaw };
-    const reply = bson().deserialize(answer.subarray(HEAD_BYTES), { fieldsAsRaw });
+    const answer = await connection.ask(requestOf(database, { ...command, ...ANY_MEMBER }), readMongodb);
+    const reply = replyOf(answer, { fieldsAsRaw: { firstBatch: isRaw, nextBatch: isRaw } });
     if (reply["ok"] !== 1) throw new Error(reply["errmsg"]);
     return reply;
   };
@@ -43,7 +35,7 @@ export async function connectMongodb(connection: Connection): Promise<{ run: Run
   return { run, hello };
 }
 
-export async function openMongodb(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
   const { database = "test" } = connection.peer;
   const { run, hello } = await connectMongodb(connection);
   const collections = (await list(run, { listCollections: 1 })).filter(
@@ -90,7 +82,7 @@ async function logIn(run: Run, peer: Peer, mechanisms: readonly string[] = []): 
   if (reply["done"] !== true) await proceed(Buffer.alloc(0));
 }
 
-export async function* batchesOf(run: Run, command: Document): AsyncGenerator<Uint8Array[]> {
+async function* batchesOf(run: Run, command: Document): AsyncGenerator<Uint8Array[]> {
   let { cursor } = await run({ ...command, maxTimeMS: TIME_MS_MAX }, true);
   yield cursor.firstBatch;
   const collection = cursor.ns.slice(cursor.ns.indexOf(".") + 1);
@@ -101,9 +93,10 @@ export async function* batchesOf(run: Run, command: Document): AsyncGenerator<Ui
   }
 }
 
-export async function list(run: Run, command: Document): Promise<Document[]> {
+async function list(run: Run, command: Document): Promise<Document[]> {
   const all: Document[] = [];
-  for await (const batch of batchesOf(run, command)) all.push(...batch.map(exact));
+  for await (const batch of batchesOf(run, command))
+    all.push(...batch.map((bytes) => bson().deserialize(bytes, EXACT)));
   return all;
 }
 
@@ -116,7 +109,7 @@ async function copy(
 ): Promise<void> {
   const { database = "test", user, password: pwd, authSource = "admin" } = peer;
   const write = (command: Document, documents?: Uint8Array[]): void =>
-    target.write(opMsg(bson().serialize({ ...command, $db: command["$db"] ?? database }), documents));
+    target.write(requestOf(database, command, documents));
   if (user !== undefined)
     write({ createUser: user, pwd, roles: [{ role: "root", db: "admin" }], $db: authSource });
   for (const { name, type, options } of collections) {
@@ -138,3 +131,30 @@ async function copy(
         if (batch.length > 0) write({ insert: name, bypassDocumentValidation: true }, batch);
   }
 }
+
+export const openRows: OpenRows = async (connection, marks, isLeftOut) => {
+  const { run } = await connectMongodb(connection);
+  /** Lists the collections with their hashes, or without if `dbHash` is not permitted or is blocked by an open transaction. */
+  const hashes = (): Promise<[string, string | undefined][]> =>
+    run({ dbHash: 1, maxTimeMS: 100 }).then(
+      ({ collections }) => Object.entries(collections),
+      async () =>
+        (await list(run, { listCollections: 1, nameOnly: true, filter: { type: "collection" } })).map(
+          ({ name }) => [name, undefined],
+        ),
+    );
+  return async () => {
+    const rows: Rows = new Map();
+    for (const [hashed, hash] of await hashes()) {
+      const name = visibleCollection(hashed);
+      if (name.startsWith("system.") || isLeftOut(name)) continue;
+      const texts = hash !== undefined && marks.get(name) === hash ? null : ([] as string[]);
+      if (texts !== null)
+        for await (const batch of batchesOf(run, { find: name }))
+          for (const bytes of batch) texts.push(Buffer.from(bytes).toString("base64"));
+      rows.set(name, texts);
+      marks.set(name, hash ?? "");
+    }
+    return rows;
+  };
+};

@@ -1,24 +1,32 @@
 /** MongoDB's wire protocol: `OP_MSG`, the `OP_QUERY` of the handshake, and compression with zlib. */
-import { inflateSync } from "node:zlib";
-import { deserialize, EJSON } from "bson";
+import { deserialize, EJSON, serialize } from "bson";
 import type { CallAnswer, DatabaseAction } from "../../../engine/contract/call.ts";
+import type { Input, Reading } from "../../../engine/wire/input.ts";
 import {
   type Decoder,
   type Exchange,
   failure,
   housekeeping,
   type Request,
+  type Substituter,
   success,
 } from "../../wire/decoder.ts";
-import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
 import { ROWS_MAX } from "../../wire/values.ts";
-import { failMongodb } from "../real-errors.ts";
+import {
+  COMMAND_NAME_AT,
+  FLAG,
+  HEAD_BYTES,
+  HEADER_BYTES,
+  isOneOpMsg,
+  OP,
+  opMsg,
+  opOf,
+  parseMessage,
+  readMongodb,
+  uncompressed,
+} from "./wire.ts";
 
 type Document = Record<string, unknown>;
-
-const OP = { reply: 1, query: 2004, compressed: 2012, message: 2013 };
-const FLAG = { checksum: 1, moreToCome: 2 };
-const HEADER_BYTES = 16;
 const HOUSEKEEPING = /^(?:hello|ismaster|ping|sasl\w+|authenticate|buildinfo|endsessions|killcursors)$/i;
 const READS = /^(?:find|aggregate|count|distinct|getMore|list\w+)$/;
 /** Fields that drivers and servers add to every message. */
@@ -26,9 +34,7 @@ const ENVELOPE =
   /^(?:\$\w+|lsid|txnNumber|autocommit|startTransaction|ordered|operationTime|opTime|electionId|ok)$/;
 
 export const isMongodb = (first: Buffer): boolean =>
-  first.length >= HEADER_BYTES &&
-  first.readInt32LE(8) === 0 &&
-  [OP.query, OP.message].includes(first.readInt32LE(12));
+  first.length >= HEADER_BYTES && first.readInt32LE(8) === 0 && [OP.query, OP.message].includes(opOf(first));
 
 interface Message {
   readonly id: number;
@@ -65,35 +71,17 @@ export const decodeMongodb: Decoder = (conversation) => {
 };
 
 function* readMessage(input: Input): Reading<Message> {
-  const head = yield* input.take(HEADER_BYTES);
-  const fields = new Fields(yield* input.take(head.readInt32LE() - HEADER_BYTES));
-  const ids = { id: head.readInt32LE(4), responseTo: head.readInt32LE(8) };
-  let op = head.readInt32LE(12);
-  if (op === OP.compressed) {
-    op = fields.take(8).readInt32LE();
-    if (fields.byte() !== 0) fields.rest = inflateSync(fields.rest);
-  }
-  const flags = fields.take(4).readInt32LE();
-  if (op !== OP.message) {
-    if (op === OP.query) fields.text();
-    fields.take(op === OP.reply ? 16 : 8);
-    return { ...ids, flags: 0, document: documentOf(fields) };
-  }
-  let body: Document = {};
-  const sequences: Document = {};
-  while (fields.rest.length > (flags & FLAG.checksum ? 4 : 0)) {
-    if (fields.byte() === 0) body = documentOf(fields);
-    else {
-      const sequence = new Fields(fields.take(fields.rest.readInt32LE()).subarray(4));
-      const list: Document[] = (sequences[sequence.text()] = []);
-      while (sequence.rest.length > 0) list.push(documentOf(sequence));
-    }
-  }
-  return { ...ids, flags, document: { ...body, ...sequences } };
+  const message = uncompressed(yield* readMongodb(input));
+  const { flags, body, sequences } = parseMessage(message, (bytes) =>
+    deserialize(bytes, { bsonRegExp: true }),
+  );
+  return {
+    id: message.readInt32LE(4),
+    responseTo: message.readInt32LE(8),
+    flags,
+    document: { ...body, ...sequences },
+  };
 }
-
-const documentOf = (fields: Fields): Document =>
-  deserialize(fields.take(fields.rest.readInt32LE()), { bsonRegExp: true });
 
 const contentText = (entries: [string, unknown][]): string =>
   EJSON.stringify(Object.fromEntries(entries.filter(([name]) => !ENVELOPE.test(name))));
@@ -151,3 +139,25 @@ function replyOf(document: Document): CallAnswer {
       : EJSON.stringify(batch.slice(0, ROWS_MAX)) + (batch.length > ROWS_MAX ? "…" : "");
   return { ...success("ok", body === "{}" ? "ok" : body), body, ...noChangeIn(document) };
 }
+
+/**
+ * Injects an error: misspells the command so that the server rejects it, and replaces the response. MongoDB's own fail points
+ * would require test mode.
+ */
+const failMongodb: Substituter = (bytes, _error, { transaction }) => {
+  if (!isOneOpMsg(bytes) || bytes[HEAD_BYTES - 1] !== 0) return null;
+  const request = Buffer.from(bytes);
+  request.write("x", COMMAND_NAME_AT);
+  const error =
+    transaction === undefined
+      ? { code: 11_601, codeName: "Interrupted", errmsg: "operation was interrupted" }
+      : {
+          code: 112,
+          codeName: "WriteConflict",
+          errmsg: "Write conflict during plan execution and yielding is disabled.",
+          errorLabels: ["TransientTransactionError"],
+        };
+  const answer = opMsg(serialize({ ok: 0, ...error }));
+  answer.writeInt32LE(bytes.readInt32LE(4), 8);
+  return { request, answer };
+};

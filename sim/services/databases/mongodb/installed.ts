@@ -1,24 +1,18 @@
 /** Runs the host's installed MongoDB in the simulator. */
-import { createRequire } from "node:module";
 import type * as Bson from "bson";
 import { readAll } from "../../../engine/wire/input.ts";
-import { HEAD_BYTES, OP_MSG, opMsg, readMongodb } from "./wire.ts";
 import { BackendError } from "../../backends/backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../backends/copies.ts";
-import { NEEDS } from "../../backends/needs.ts";
-import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import { type Connection, withConnection } from "../../backends/installed/connection.ts";
-import type { MongodbSettings } from "./machine.ts";
+import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import { acceptedSettings } from "../../backends/installed/recorded-settings.ts";
+import { NEEDS } from "../../backends/needs.ts";
+import { askMongodb, bson, exchange, findAll } from "./client.ts";
+import type { MongodbSettings } from "./machine.ts";
 import { MONGODB_RULES, mongodbAssignment, mongodbProfile } from "./settings.ts";
-
-/** The bytes before the first field name in a BSON document: the document's length and the field's type. */
-const BEFORE_NAME_BYTES = 5;
+import { COMMAND_NAME_AT, isOneOpMsg, readMongodb } from "./wire.ts";
 /** The commands with which drivers monitor a server. */
 const HEARTBEATS: ReadonlySet<string> = new Set(["hello", "isMaster", "ismaster"]);
-
-/** Loads `bson` lazily, since only systems with MongoDB need it. */
-export const bson = (): typeof Bson => createRequire(import.meta.url)("bson") as typeof Bson;
 
 const PORT = 27_017;
 /** WiredTiger options. The journal files are kept small, since each run copies them. */
@@ -32,8 +26,8 @@ const HARMLESS_CODES: ReadonlySet<unknown> = new Set([26, 51_003]);
 /** @param file the machine file, which paths are relative to @param host the name of the server's machine */
 export function mongodbServer(
   file: string,
-  host: string,
   { data: files, replicaSet, config, users = {} }: MongodbSettings,
+  host: string,
 ): InstalledServer {
   const copies = copiesOnDemand(file, "mongodb", files);
   return {
@@ -123,31 +117,8 @@ function loadCopy(connection: Connection, { name, body }: Copy): void {
 
 /** Whether the message is a driver's monitoring command. The name of a message's first field is its command. */
 function isHeartbeat(request: Buffer): boolean {
-  const start = HEAD_BYTES + BEFORE_NAME_BYTES;
-  if (request.length <= start || request.readInt32LE() !== request.length) return false;
-  const command = request.toString("latin1", start, request.indexOf(0, start));
-  return request.readInt32LE(12) === OP_MSG && HEARTBEATS.has(command);
-}
-
-export function askMongodb(
-  connection: Pick<Connection, "ask">,
-  $db: string,
-  command: object,
-  options?: Bson.DeserializeOptions,
-): Bson.Document {
-  return exchange(connection, opMsg(bson().serialize({ ...command, $db })), options);
-}
-
-function exchange(
-  connection: Pick<Connection, "ask">,
-  request: Buffer,
-  options?: Bson.DeserializeOptions,
-): Bson.Document {
-  const answer = connection.ask(
-    request,
-    (bytes) => bytes.length > HEAD_BYTES && bytes.length >= bytes.readInt32LE(),
-  );
-  return bson().deserialize(answer.subarray(HEAD_BYTES), options);
+  if (!isOneOpMsg(request)) return false;
+  return HEARTBEATS.has(request.toString("latin1", COMMAND_NAME_AT, request.indexOf(0, COMMAND_NAME_AT)));
 }
 
 function queryMongodb(
@@ -162,24 +133,4 @@ function queryMongodb(
     );
   const filter: object = EJSON.deserialize(EJSON.serialize(request.filter));
   return EJSON.serialize(findAll(connection, database, collection as string, filter));
-}
-
-/** @param isRaw whether to return each document as raw BSON bytes */
-export function findAll(
-  connection: Pick<Connection, "ask">,
-  database: string,
-  collection: string,
-  filter: object,
-  isRaw = false,
-): unknown[] {
-  const batches: unknown[][] = [];
-  const options = { fieldsAsRaw: { firstBatch: isRaw, nextBatch: isRaw } };
-  let command: object = { find: collection, filter, $readPreference: { mode: "primaryPreferred" } };
-  for (;;) {
-    const { cursor, errmsg } = askMongodb(connection, database, command, options);
-    if (cursor === undefined) throw new Error(errmsg);
-    batches.push(cursor.firstBatch ?? cursor.nextBatch);
-    if (cursor.id === 0) return batches.flat();
-    command = { getMore: bson().Long.fromValue(cursor.id), collection };
-  }
 }

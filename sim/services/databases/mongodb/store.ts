@@ -4,13 +4,13 @@
  */
 import type { Document } from "bson";
 import type { Data } from "../../../engine/contract/history.ts";
-import { numberIfExact } from "../../stores/numbers.ts";
-import { askMongodb, bson, findAll } from "./installed.ts";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { batchesOf, isLarge, KeyedRows } from "../../stores/keyed-rows.ts";
-import { ANY_MEMBER, EXACT, followWrites, forget, noWrites, type Writes } from "./writes.ts";
+import { numberIfExact } from "../../stores/numbers.ts";
 import { type Rows, Snapshot, type Store, undoSteps } from "../../stores/store.ts";
-import { surplus, visibleCollection } from "../../stores/stored-state.ts";
+import { surplus } from "../../stores/stored-state.ts";
+import { ANY_MEMBER, askMongodb, bson, EXACT, findAll, findNewest, visibleCollection } from "./client.ts";
+import { followWrites, forget, noWrites, type Writes } from "./writes.ts";
 
 const OWN_DATABASES = new Set(["admin", "config", "local"]);
 /** The collections that the server fills by itself. */
@@ -145,14 +145,7 @@ export function openMongodb(access: ServerAccess): Store {
   function readWritten(table: string, state: Tracked): boolean {
     const [[database, collection], { rows, writes }] = [partsOf(table), state];
     const limit = writes.appendedCount;
-    const last = {
-      find: collection,
-      sort: { $natural: -1 },
-      projection: { _id: 1 },
-      limit,
-      batchSize: limit,
-      singleBatch: true,
-    };
+    const last = findNewest(collection, { _id: 1 }, limit);
     const appended: Document[] =
       limit === 0 ? [] : access.use((ask) => askMongodb({ ask }, database, last, EXACT))["cursor"].firstBatch;
     for (const ids of batchesOf([...writes.ids, ...appended.reverse().map(({ _id }) => _id)])) {

@@ -3,18 +3,11 @@
  * oplog, but no transactions either, so we evaluate each write's filter just before the server receives the write.
  */
 import type { Document } from "bson";
-import { memoized } from "../../../engine/kernel/collections.ts";
-import { askMongodb, bson } from "./installed.ts";
-import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
-import { HEAD_BYTES, OP_MSG, readMongodb } from "./wire.ts";
-
-export const ANY_MEMBER = { $readPreference: { mode: "primaryPreferred" } };
-/** BSON deserialization options that preserve the exact type of each value. */
-export const EXACT = { promoteValues: false, bsonRegExp: true };
-const OP_QUERY = 2004;
+import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
+import { ANY_MEMBER, askMongodb, bson, EXACT, findNewest } from "./client.ts";
+import { HEAD_BYTES, OP, opOf, parseMessage, readMongodb } from "./wire.ts";
 const MESSAGE_BYTES_MAX = 48_000_000;
-const CHECKSUM_BYTES = 4;
 /** If a write's filter matches more documents than this, the whole collection is reread instead. */
 const MATCHES_MAX = 50_000;
 
@@ -67,15 +60,7 @@ function followOplog(access: ServerAccess, tracked: Tracked): () => void {
 
   /** Reads the newest oplog entries. It scans backwards, since a forward scan waits until new entries are durable. */
   function latest(limit: number): Document[] {
-    const command = {
-      find: "oplog.rs",
-      sort: { $natural: -1 },
-      projection,
-      limit,
-      batchSize: limit,
-      singleBatch: true,
-    };
-    const { cursor, errmsg } = ask(access, "local", command);
+    const { cursor, errmsg } = ask(access, "local", findNewest("oplog.rs", projection, limit));
     if (cursor === undefined) throw new UnavailableError(errmsg);
     return cursor.firstBatch as Document[];
   }
@@ -104,37 +89,16 @@ function followOplog(access: ServerAccess, tracked: Tracked): () => void {
 function nextMessage(input: Input): Buffer | undefined {
   const head = withoutWaiting(input.peek(HEAD_BYTES));
   if (head === undefined) return undefined;
-  const [length, code] = [head.readInt32LE(), head.readInt32LE(12)];
-  if (length < HEAD_BYTES || length > MESSAGE_BYTES_MAX || (code !== OP_MSG && code !== OP_QUERY))
+  const [length, code] = [head.readInt32LE(), opOf(head)];
+  if (length < HEAD_BYTES || length > MESSAGE_BYTES_MAX || (code !== OP.message && code !== OP.query))
     throw new RangeError("no plain message");
   return withoutWaiting(readMongodb(input));
 }
 
 /** Parses the command in a message, including any document sequence sections. */
 function commandOf(message: Buffer): Document {
-  const documentAt = (at: number): Document =>
-    bson().deserialize(message.subarray(at, at + message.readInt32LE(at)), EXACT);
-  if (message.readInt32LE(12) === OP_QUERY) {
-    const nameEnd = message.indexOf(0, HEAD_BYTES - 1);
-    // In `OP_QUERY`, two 4-byte counts lie between the collection name and the document.
-    return {
-      ...documentAt(nameEnd + 9),
-      $db: message.toString("utf8", HEAD_BYTES - 1, nameEnd).split(".")[0],
-    };
-  }
-  const end = message.length - (message.readInt32LE(16) & 1) * CHECKSUM_BYTES;
-  const sequences = new Map<string, Document[]>();
-  let body: Document = {};
-  for (let at = HEAD_BYTES; at < end; at += message.readUInt32LE(at) + 1) {
-    if (message[at - 1] === 0) body = documentAt(at);
-    else {
-      const nameEnd = message.indexOf(0, at + 4);
-      const documents = memoized(sequences, message.toString("utf8", at + 4, nameEnd), (): Document[] => []);
-      for (let next = nameEnd + 1; next < at + message.readInt32LE(at); next += message.readInt32LE(next))
-        documents.push(documentAt(next));
-    }
-  }
-  return { ...body, ...Object.fromEntries(sequences) };
+  const { namespace, body, sequences } = parseMessage(message, (bytes) => bson().deserialize(bytes, EXACT));
+  return namespace === undefined ? { ...body, ...sequences } : { ...body, $db: namespace.split(".")[0] };
 }
 
 /** Records which documents a command may write. Dropping or replacing a collection is detected by its new UUID instead. */

@@ -1,80 +1,56 @@
-/** A minimal MySQL protocol client: enough to run statements, and to read the database name from a client's login. */
-import { Fields, readAll } from "../../../engine/wire/input.ts";
+/**
+ * The MySQL client. It runs scripts on simulated servers, and `live-login.ts` uses it to read the user's running server.
+ */
+import { Fields, inputOf, readAll, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
+import type { Connection } from "../../backends/installed/connection.ts";
 import {
+  CAPABILITY,
   cellOf,
   type Column,
   columnOf,
-  databaseOfLogin,
+  COMMAND,
   EOF,
   ERROR,
-  HEADER_BYTES,
+  errorOf,
+  LOGIN_HEAD_BYTES,
   OK,
-  PAYLOAD_BYTES_MAX,
+  packetsOf,
   readPayload,
-  USER_AT,
 } from "./wire.ts";
-import type { Connection } from "../../backends/installed/connection.ts";
-
-const CAPABILITY = {
-  compression: 0x400_0020,
-  protocol41: 0x200,
-  secureConnection: 0x8000,
-  multiStatements: 0x3_0000,
-  plugin: 0x8_0000,
-};
 const UTF8MB4 = 45;
-const QUERY = "\x03";
 /** A marker that is selected after each script, to detect the end of the script's results. */
 const END = "cache-sim: end of script";
 
 export const quoted = (name: string): string => `\`${name.replaceAll("`", "``")}\``;
 export const createDatabase = (name: string): string => `create database if not exists ${quoted(name)}`;
 
-/** The payloads of all complete packets. */
-export const payloadsOf = (bytes: Buffer): Buffer[] => readAll(bytes, readPayload);
+export const queryOf = (sql: string): Buffer =>
+  packetsOf(Buffer.concat([Buffer.of(COMMAND.query), Buffer.from(sql)]));
 
-export function packetsOf(payload: Buffer, sequence = 0): Buffer {
-  const part = payload.subarray(0, PAYLOAD_BYTES_MAX);
-  const header = Buffer.of(part.length, part.length >> 8, part.length >> 16, sequence);
-  const rest =
-    part.length < PAYLOAD_BYTES_MAX ? [] : [packetsOf(payload.subarray(part.length), sequence + 1)];
-  return Buffer.concat([header, part, ...rest]);
+/** Builds the fixed part of a login packet. @param capabilities the flags to set besides those that every login needs */
+export function loginHead(capabilities: number): Buffer {
+  const head = Buffer.alloc(LOGIN_HEAD_BYTES);
+  head.writeUInt32LE(CAPABILITY.protocol41 | CAPABILITY.secureConnection | CAPABILITY.plugin | capabilities);
+  head[8] = UTF8MB4;
+  return head;
 }
 
-export const queryOf = (sql: string): Buffer => packetsOf(Buffer.from(`${QUERY}${sql}`));
-/** Returns a packet's sequence number, which restarts at 0 with each command. */
-export const sequenceOf = (packet: Buffer): number => packet[3] as number;
-export const afterFirstPacket = (bytes: Buffer): Buffer =>
-  bytes.subarray(HEADER_BYTES + bytes.readUIntLE(0, 3));
+export type RowListener = (row: (Buffer | null)[]) => void;
 
-/** Replaces the random password challenge in a server greeting with a constant. It is stored in two parts after the version. */
-export function withFixedChallenge(greeting: Buffer): Buffer {
-  if (greeting[HEADER_BYTES] === ERROR) return greeting;
-  const at = greeting.indexOf(0, HEADER_BYTES) + 5;
-  return Buffer.from(greeting)
-    .fill("x", at, at + 8)
-    .fill("x", at + 27, at + 39);
+/** Reads a statement's result in the text protocol. @returns its columns, or null if it has no result set */
+export function* readResult(next: () => Reading<Buffer>, onRow: RowListener): Reading<Column[] | null> {
+  const head = yield* next();
+  if (head[0] === OK) return null;
+  const columns: Column[] = [];
+  for (let payload = yield* next(); !isEof(payload); payload = yield* next()) columns.push(columnOf(payload));
+  for (let payload = yield* next(); !isEof(payload); payload = yield* next()) {
+    const fields = new Fields(payload);
+    onRow(columns.map(() => cellOf(fields)));
+  }
+  return columns;
 }
 
-export interface Login {
-  /** The requested database, or an empty string if the login names none. */
-  readonly database: string;
-  /** Whether the connection is neither compressed nor encrypted. */
-  readonly isPlain: boolean;
-  readonly withoutPassword: Buffer;
-}
-
-export function readLogin(login: Buffer): Login {
-  if (login.length <= USER_AT) return { database: "", isPlain: false, withoutPassword: login };
-  const has = (capability: number): boolean => (login.readUInt32LE(0) & capability) !== 0;
-  const passwordAt = login.indexOf(0, USER_AT) + 1;
-  const at = passwordAt + 1 + (login[passwordAt] ?? 0);
-  return {
-    database: databaseOfLogin(login),
-    withoutPassword: Buffer.concat([login.subarray(0, passwordAt), Buffer.of(0), login.subarray(at)]),
-    isPlain: !has(CAPABILITY.compression),
-  };
-}
+const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 9;
 
 /**
  * Runs scripts in one session, and then closes it. A script may have several statements.
@@ -98,11 +74,7 @@ export function logIn(connection: Pick<Connection, "ask">, mayWait: boolean): st
   const isOver = (bytes: Buffer): boolean => !mayWait || bytes.length > 0;
   const greeting = connection.ask("", isOver);
   const plugin = greeting.subarray(greeting.lastIndexOf(0, -2) + 1);
-  const login = Buffer.concat([Buffer.alloc(USER_AT), Buffer.from("root\0\0"), plugin]);
-  login.writeUInt32LE(
-    CAPABILITY.protocol41 | CAPABILITY.secureConnection | CAPABILITY.plugin | CAPABILITY.multiStatements,
-  );
-  login[8] = UTF8MB4;
+  const login = Buffer.concat([loginHead(CAPABILITY.multiStatements), Buffer.from("root\0\0"), plugin]);
   return errorIn(connection.ask(packetsOf(login, 1), isOver));
 }
 
@@ -120,23 +92,19 @@ export function runScript(
 }
 
 function errorIn(bytes: Buffer): string | null {
-  const error = payloadsOf(bytes).find(([type]) => type === ERROR);
-  return error === undefined ? null : `error ${error.readUInt16LE(1)}: ${error.toString("utf8", 9)}`;
+  const payload = readAll(bytes, readPayload).find(([type]) => type === ERROR);
+  if (payload === undefined) return null;
+  const { code, text } = errorOf(payload);
+  return `error ${code}: ${text}`;
 }
 
-const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length < 9;
-
-/** Parses the text-protocol result of a script's first statement. Returns null if the statement has no result set. */
+/** Parses the result of a script's first statement. Returns null if the statement has no result set. */
 export function resultOf(
   answer: Buffer,
 ): { readonly columns: Column[]; readonly rows: (string | null)[][] } | null {
-  const [head, ...payloads] = payloadsOf(answer);
-  if (head === undefined || head[0] === OK) return null;
-  const columns = payloads.slice(0, payloads.findIndex(isEof)).map((payload) => columnOf(payload));
-  const rest = payloads.slice(columns.length + 1);
-  const rows = rest.slice(0, rest.findIndex(isEof)).map((row) => {
-    const fields = new Fields(row);
-    return columns.map(() => cellOf(fields)?.toString() ?? null);
-  });
-  return { columns, rows };
+  const input = inputOf(answer);
+  const rows: (string | null)[][] = [];
+  const keep: RowListener = (row) => rows.push(row.map((cell) => cell?.toString() ?? null));
+  const columns = withoutWaiting(readResult(() => readPayload(input), keep));
+  return columns ? { columns, rows } : null;
 }

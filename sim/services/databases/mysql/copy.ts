@@ -1,12 +1,15 @@
 /** Copies a MySQL or MariaDB database as SQL. The schema comes from `SHOW CREATE`. */
 import { isUtf8 } from "node:buffer";
-import { quoted } from "./client.ts";
-import { END_OF_STATEMENT } from "./load-copy.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Connection } from "../live/connection.ts";
-import { connectMysql, type Select } from "./live-client.ts";
-import { forLogin, type Source } from "../live/source.ts";
-import { mysqlProfile } from "./settings.ts";
 import type { Peer } from "../live/peer.ts";
+import type { OpenRows, Rows } from "../live/read-rows.ts";
+import { forLogin, type Source } from "../live/source.ts";
+import { quoted } from "./client.ts";
+import { connectMysql, type Select } from "./live-login.ts";
+import { END_OF_STATEMENT } from "./load-copy.ts";
+import { encodingOf, fingerprintOf, IS_PERIOD, TABLE_TYPES } from "./rows.ts";
+import { mysqlProfile } from "./settings.ts";
 
 const SESSION = [
   "set names utf8mb4, sql_mode = '', time_zone = '+00:00', lock_wait_timeout = 5, sql_quote_show_create = 1",
@@ -45,7 +48,7 @@ const portable = (modes: string): string =>
 /** Removes DEFINER clauses, because the simulated server does not have the recorded users. */
 const withoutDefiner = (sql: string): string => sql.replace(/ DEFINER=([`"]).*?\1(?:@\1.*?\1)?(?= )/, "");
 
-export async function openMysql(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
   const { database } = connection.peer;
   if (database === undefined) throw new Error("its URL names no database");
   const select = await connectMysql(connection);
@@ -119,9 +122,10 @@ async function copyRows(
   write: (sql: string) => void,
 ): Promise<void> {
   const names = columns.map(([, name = ""]) => quoted(name));
-  const literals = columns.map(([, , type = ""]) =>
-    BINARY.test(type) ? hexOf : NUMBER.test(type) ? String : textOf,
-  );
+  const literals = columns.map(([, , type = ""]) => {
+    if (BINARY.test(type)) return hexOf;
+    return NUMBER.test(type) ? String : textOf;
+  });
   // Convert floats to doubles, since MySQL prints a float with only six digits.
   const cells = names.map((name, index) => (columns[index]?.[2] === "float" ? `${name} + 0e0` : name));
   let values = "";
@@ -141,3 +145,41 @@ const textOf = (cell: Buffer): string =>
   isUtf8(cell)
     ? `'${cell.toString().replaceAll(/[\0\n\r'\\]/g, (character) => ESCAPES[character] as string)}'`
     : hexOf(cell);
+
+const COLUMN_TYPES = `select table_name, column_name, concat(data_type, ' ', ifnull(collation_name, ''))
+  from information_schema.columns where table_schema = database() and not (${IS_PERIOD}) order by ordinal_position`;
+
+export const openRows: OpenRows = async (connection, marks, isLeftOut) => {
+  const select = await connectMysql(connection);
+  const { database = "" } = connection.peer;
+  await select(
+    "set names utf8mb4, sql_mode = '', time_zone = '+00:00', lock_wait_timeout = 1, autocommit = 1",
+  );
+  // Read uncommitted data, to see fixtures that a test holds in an open transaction.
+  await select("set session transaction isolation level read uncommitted, read only");
+  await select(`use ${quoted(database)}`);
+  let columns = new Map<string | undefined, string[][]>();
+  return async () => {
+    const tables = (await select("show full tables")).flatMap(([name = "", type = ""]) =>
+      Object.values(TABLE_TYPES).includes(type) && !isLeftOut(name, `${database}.${name}`) ? name : [],
+    );
+    if (tables.some((name) => !columns.has(name)))
+      columns = groupBy(await select(COLUMN_TYPES), ([table]) => table);
+    const columnsOf = (table: string) =>
+      (columns.get(table) ?? []).map(([, name = "", type = ""]) => ({ name, ...encodingOf(type) }));
+    const queries = tables.map((table) => `${fingerprintOf(quoted(table), columnsOf(table))} as f`);
+    const [fingerprints = []] = tables.length === 0 ? [] : await select(`select ${queries.join()}`);
+    const rows: Rows = new Map(tables.map((table) => [table, null]));
+    for (const [at, table] of tables.entries()) {
+      if (marks.get(table) === fingerprints[at]) continue;
+      const cells = columnsOf(table).map((column) => column.select(quoted(column.name)));
+      const texts: string[] = [];
+      await select(`select ${cells.join()} from ${quoted(table)}`, (row) =>
+        texts.push(JSON.stringify(row.map((cell) => cell && String(cell)))),
+      );
+      rows.set(table, texts);
+      marks.set(table, fingerprints[at] ?? "");
+    }
+    return rows;
+  };
+};

@@ -1,41 +1,38 @@
 /** The protocol of MySQL and MariaDB: queries and prepared statements. A compressed connection is shown as bytes. */
 import type { CallAnswer } from "../../../engine/contract/call.ts";
+import { Fields, type Reading } from "../../../engine/wire/input.ts";
 import {
   type Conversation,
   type Decoder,
   type Exchange,
   failure,
   housekeeping,
+  lastMessageAt,
   type Request,
+  type Substituter,
   success,
 } from "../../wire/decoder.ts";
-import { Fields, type Reading } from "../../../engine/wire/input.ts";
+import { Rows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
+import { binaryRow, binaryValue, hasBit, textRow, type ValueType } from "./binary-values.ts";
+import { queryOf } from "./client.ts";
 import {
   bytesOf,
+  CAPABILITY,
   type Column,
   columnOf,
+  COMMAND,
   countOf,
-  databaseOfLogin,
   EOF,
   ERROR,
+  errorOf,
+  HEADER_BYTES,
+  LOGIN_HEAD_BYTES,
   OK,
+  parseLogin,
   PAYLOAD_BYTES_MAX,
   readPayload,
+  sequenceOf,
 } from "./wire.ts";
-import { binaryRow, binaryValue, hasBit, textRow, type ValueType } from "./binary-values.ts";
-import { Rows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
-import { failMysql } from "../real-errors.ts";
-
-const COMMAND = {
-  quit: 1,
-  query: 3,
-  logIn: 17,
-  prepare: 22,
-  execute: 23,
-  longData: 24,
-  close: 25,
-  bulk: 250,
-};
 const OTHER_COMMANDS: Readonly<Record<number, string>> = {
   2: "use",
   14: "ping",
@@ -43,12 +40,10 @@ const OTHER_COMMANDS: Readonly<Record<number, string>> = {
   26: "reset statement",
   31: "reset",
 };
-const CAN = { compress: 1 << 5, omitEof: 1 << 24, sendAttributes: 1 << 27 };
-const MARIADB_CAN = { extendTypes: 1 << 3, omitColumns: 1 << 4 };
+const MARIADB_CAPABILITY = { extendTypes: 1 << 3, omitColumns: 1 << 4 };
 const LOCAL_FILE = 0xfb;
 const [IN_TRANSACTION, MORE_RESULTS] = [1, 8];
 const DEADLOCK = "1213";
-const TLS_REQUEST_BYTES = 32;
 /** MariaDB's special statement id for the most recently prepared statement. */
 const LATEST = 0xffffffff;
 
@@ -78,8 +73,9 @@ export const decodeMysql: Decoder = (conversation) => {
   return { client: session.commands(), server: session.answers() };
 };
 
-function errorOf(packet: Buffer): CallAnswer {
-  return failure(String(packet.readUInt16LE(1)), packet.toString("utf8", 3).replace(/^#.{5}/, ""));
+function failureOf(payload: Buffer): CallAnswer {
+  const { code, text } = errorOf(payload);
+  return failure(String(code), text);
 }
 
 class Session {
@@ -98,24 +94,24 @@ class Session {
 
   constructor(conversation: Conversation) {
     this.conversation = conversation;
-    conversation.substituter = failMysql(() => (this.flags & CAN.sendAttributes) !== 0);
+    conversation.substituter = failMysql(() => (this.flags & CAPABILITY.queryAttributes) !== 0);
   }
 
   *commands(): Reading {
     const { client } = this.conversation;
     let login = yield* readPayload(client);
-    if (login.length === TLS_REQUEST_BYTES) login = yield* readPayload(client);
+    if (login.length === LOGIN_HEAD_BYTES) login = yield* readPayload(client);
     this.flags &= login.readInt32LE();
     this.mariadbFlags &= login.readInt32LE(28);
-    const database = databaseOfLogin(login);
+    const { database } = parseLogin(login);
     this.ask(
       COMMAND.logIn,
       housekeeping("mysql", "log in", database === "" ? "log in" : `log in to ${database}`),
     );
     for (;;) {
       // Only a packet with sequence number 0 starts a command. Later packets belong to a login or a file upload.
-      const isFirst = (yield* client.peek(4))[3] === 0;
-      if (isFirst && this.flags & CAN.compress) throw new RangeError("the connection is compressed");
+      const isFirst = sequenceOf(yield* client.peek(HEADER_BYTES)) === 0;
+      if (isFirst && this.flags & CAPABILITY.zlib) throw new RangeError("the connection is compressed");
       const fields = new Fields(yield* readPayload(client));
       if (isFirst) this.command(fields.byte(), fields);
     }
@@ -137,7 +133,7 @@ class Session {
     const requestOf = (sql: string, values: SqlValue[] = []): Request =>
       sqlRequest("mysql", sql, values, this.conversation.secrets);
     const named = (): Statement => this.statements.get(fields.take(4).readUInt32LE()) ?? statementOf();
-    const hasAttributes = (this.flags & CAN.sendAttributes) !== 0;
+    const hasAttributes = (this.flags & CAPABILITY.queryAttributes) !== 0;
     switch (command) {
       case COMMAND.quit:
       case COMMAND.close:
@@ -159,7 +155,8 @@ class Session {
       case COMMAND.execute: {
         const statement = named();
         fields.take(5);
-        const count = fields.rest.length === 0 ? 0 : hasAttributes ? countOf(fields) : statement.count;
+        let count = 0;
+        if (fields.rest.length > 0) count = hasAttributes ? countOf(fields) : statement.count;
         return this.ask(
           command,
           requestOf(statement.sql, this.parameters(fields, statement, count)),
@@ -184,13 +181,14 @@ class Session {
     if (fields.byte() === 1) {
       statement.types = Array.from({ length: count }, () => {
         const type = { type: fields.byte(), isUnsigned: fields.byte() !== 0 };
-        if (this.flags & CAN.sendAttributes) bytesOf(fields);
+        if (this.flags & CAPABILITY.queryAttributes) bytesOf(fields);
         return type;
       });
     }
-    return statement.types.map((type, at) =>
-      statement.streamed.delete(at) ? "…" : hasBit(nulls, at) ? null : binaryValue(fields, type),
-    );
+    return statement.types.map((type, at) => {
+      if (statement.streamed.delete(at)) return "…";
+      return hasBit(nulls, at) ? null : binaryValue(fields, type);
+    });
   }
 
   *answers(): Reading {
@@ -205,7 +203,7 @@ class Session {
       let answer = success("OK");
       if (OTHER_COMMANDS[command as number] === "reset" || command === COMMAND.logIn)
         this.isInTransaction = false;
-      if (first[0] === ERROR) answer = errorOf(first);
+      if (first[0] === ERROR) answer = failureOf(first);
       else if (command === COMMAND.prepare) yield* this.prepared(first, statement);
       else if (first[0] === LOCAL_FILE || (command === COMMAND.logIn && first[0] !== OK)) continue;
       else if (command === COMMAND.query) answer = yield* this.result(first, statement, textRow);
@@ -229,9 +227,9 @@ class Session {
 
   private *columns(count: number): Reading<Column[]> {
     const columns: Column[] = [];
-    const hasExtendedTypes = (this.mariadbFlags & MARIADB_CAN.extendTypes) !== 0;
+    const hasExtendedTypes = (this.mariadbFlags & MARIADB_CAPABILITY.extendTypes) !== 0;
     while (columns.length < count) columns.push(columnOf(yield* this.next(), hasExtendedTypes));
-    if ((this.flags & CAN.omitEof) === 0) yield* this.next();
+    if ((this.flags & CAPABILITY.omitEof) === 0) yield* this.next();
     return columns;
   }
 
@@ -246,7 +244,7 @@ class Session {
     if (hasRows) {
       const head = new Fields(first);
       const count = countOf(head);
-      if (this.mariadbFlags & MARIADB_CAN.omitColumns && head.rest[0] === 0) yield* this.columns(0);
+      if (this.mariadbFlags & MARIADB_CAPABILITY.omitColumns && head.rest[0] === 0) yield* this.columns(0);
       else statement.columns = yield* this.columns(count);
       const names = statement.columns.map(({ name }) => name);
       for (
@@ -257,14 +255,35 @@ class Session {
         if (this.conversation.needsContent) rows.add(names, rowOf(new Fields(last), statement.columns));
       }
     }
-    if (last[0] === ERROR) return errorOf(last);
+    if (last[0] === ERROR) return failureOf(last);
     const end = new Fields(last.subarray(1));
     const [affected] =
-      hasRows && (this.flags & CAN.omitEof) === 0 ? end.take(2) : [countOf(end), countOf(end)];
+      hasRows && (this.flags & CAPABILITY.omitEof) === 0 ? end.take(2) : [countOf(end), countOf(end)];
     rows.followsChange ||= !hasRows && affected !== 0;
     const status = end.byte();
     this.isInTransaction = (status & IN_TRANSACTION) !== 0;
     if (status & MORE_RESULTS) return yield* this.result(yield* this.next(), statement, rowOf, rows);
     return rows.answer(hasRows ? "SELECT" : "OK", `OK, ${affected} affected`);
   }
+}
+
+/**
+ * The SQLSTATE, error number and message of each injected error. A lock wait timeout replaces `deadlock`, because one statement
+ * cannot imitate a deadlock's rollback.
+ */
+const MYSQL_ERRORS = {
+  cancel: ["70100", 1317, "Query execution was interrupted"],
+  deadlock: ["HY000", 1205, "Lock wait timeout exceeded; try restarting transaction"],
+};
+
+/** @param hasAttributes whether a query begins with the number of its attributes */
+function failMysql(hasAttributes: () => boolean): Substituter {
+  return (bytes, error) => {
+    const last = lastMessageAt(bytes, 4, (at) => 4 + bytes.readUIntLE(at, 3));
+    if (last === null) return null;
+    const [state, number, text] = MYSQL_ERRORS[error];
+    const sql = `SIGNAL SQLSTATE '${state}' SET MYSQL_ERRNO = ${number}, MESSAGE_TEXT = '${text}'`;
+    const packet = queryOf(hasAttributes() ? `\0\x01${sql}` : sql);
+    return { request: Buffer.concat([bytes.subarray(0, last), packet]) };
+  };
 }

@@ -1,7 +1,7 @@
 /** Connection handling shared by all servers that implement the PostgreSQL wire protocol. */
 import type { Socket } from "node:net";
 import { type Input, withoutWaiting } from "../../../engine/wire/input.ts";
-import { errorMessage, type Problem, readFirstMessage } from "./wire.ts";
+import { errorMessage, type Problem, readFirstMessage, REQUEST } from "./wire.ts";
 
 export const PORT = 5432;
 /** How long a simulated PostgreSQL server rejects clients after a restart, to imitate crash recovery. */
@@ -11,8 +11,6 @@ export const STARTING: Problem = {
   code: "57P03",
   text: "the database system is starting up",
 };
-
-const REQUEST = { ssl: 80_877_103, gss: 80_877_104, cancel: 80_877_102 };
 const LAST_WORDS_MS = 10;
 
 /**

@@ -1,11 +1,13 @@
 /** Copies a PostgreSQL database as an SQL dump. `pg_dump` writes the schema, and we stream the rows between its two sections. */
+import { isSensitive } from "../../backends/settings/profile.ts";
 import type { Connection } from "../live/connection.ts";
 import { loginVariable, type Peer } from "../live/peer.ts";
-import { connectPostgres, type PostgresClient, TIMEOUTS } from "./live-client.ts";
+import { type OpenRows, readLater } from "../live/read-rows.ts";
 import type { Source, Target } from "../live/source.ts";
-import { postgresProfile } from "./settings.ts";
-import { isSensitive } from "../../backends/settings/profile.ts";
 import { customSettingNames } from "./custom-settings.ts";
+import { connectPostgres, type PostgresClient, TIMEOUTS } from "./live-client.ts";
+import { POSTGRES_FORMATS, postgresRows } from "./read-rows.ts";
+import { postgresProfile } from "./settings.ts";
 
 const OWN_SCHEMA = "n.nspname !~ '^pg_' and n.nspname <> 'information_schema'";
 /** Selects the user's relations. An extension's tables hold user data only if they are listed in `extconfig`. */
@@ -79,7 +81,7 @@ const PG_DUMP = [
   ),
 ];
 
-export async function openPostgres(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
   const client = await connectPostgres(connection);
   // All later settings end with this transaction, so none leak into a session that a pooler hands to other clients.
   await client.select(`begin isolation level repeatable read, read only; ${TIMEOUTS}; set search_path = ''`);
@@ -180,3 +182,16 @@ async function copy(
   await writeLines(GRANTS);
   target.write(defaults.map(([, , statement]) => `${statement}\n`).join(""));
 }
+
+export const openRows: OpenRows = async (connection, marks, isLeftOut) => {
+  const client = await connectPostgres(connection);
+  return async () => {
+    // The short lock timeout makes us give up before deadlock detection could abort a test's transaction.
+    await client.select(
+      `begin isolation level repeatable read, read only; set local lock_timeout = 300; ${POSTGRES_FORMATS}`,
+    );
+    const rows = await readLater(postgresRows(marks, isLeftOut), (sql) => client.select(sql));
+    await client.select("rollback");
+    return rows;
+  };
+};

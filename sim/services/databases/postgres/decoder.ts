@@ -1,29 +1,31 @@
 /** PostgreSQL's protocol, version 3. A call is a simple query, or one `Execute` of the extended protocol. */
 import type { CallAnswer } from "../../../engine/contract/call.ts";
+import { Fields, type Reading } from "../../../engine/wire/input.ts";
 import {
   type Conversation,
   type Decoder,
   type Exchange,
   failure,
   housekeeping,
+  lastMessageAt,
   type Request,
+  type Substituter,
   success,
 } from "../../wire/decoder.ts";
-import { Fields, type Reading } from "../../../engine/wire/input.ts";
+import { bytesText } from "../../wire/values.ts";
+import { numberOrText, Rows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
 import {
   type Column,
   columnsOf,
-  errorFieldsOf,
+  errorOf,
+  message,
   type Message,
   readFirstMessage,
   readMessage,
+  REQUEST,
+  type SqlError,
   valuesOf,
 } from "./wire.ts";
-import { bytesText } from "../../wire/values.ts";
-import { numberOrText, Rows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
-import { failPostgres } from "../real-errors.ts";
-
-const [CANCEL, SSL, GSS] = [80_877_102, 80_877_103, 80_877_104];
 /** The server message types that this decoder handles, by their type letter. */
 const SERVER_MESSAGES: Readonly<Record<string, string>> = {
   T: "rowDescription",
@@ -42,7 +44,7 @@ const NUMBER_TYPES: ReadonlySet<number> = new Set([20, 21, 23]);
 export const isPostgres = (first: Buffer): boolean =>
   first.length >= 8 &&
   first.readInt32BE() === first.length &&
-  (first.readInt16BE(4) === 3 || [CANCEL, SSL, GSS].includes(first.readInt32BE(4)));
+  (first.readInt16BE(4) === 3 || Object.values(REQUEST).includes(first.readInt32BE(4)));
 
 interface Statement {
   readonly sql: string;
@@ -69,11 +71,12 @@ function* readClient(conversation: Conversation, expected: Expected[]): Reading 
   const { client, secrets } = conversation;
   const ask = (type: Expected["type"], request: Request, statement = statementOf()): void =>
     void expected.push({ type, statement, exchange: conversation.ask(request) });
-  for (let code = SSL; code === SSL || code === GSS;) {
+  for (let code = REQUEST.ssl; code === REQUEST.ssl || code === REQUEST.gss;) {
     code = (yield* readFirstMessage(client)).readInt32BE();
-    if (code === CANCEL)
+    if (code === REQUEST.cancel)
       conversation.oneWay("client", { protocol: "postgres", kind: "cancel", summary: "cancel" });
-    else if (code === SSL || code === GSS) ask("encryption", housekeeping("postgres", "start TLS"));
+    else if (code === REQUEST.ssl || code === REQUEST.gss)
+      ask("encryption", housekeeping("postgres", "start TLS"));
     else ask("query", housekeeping("postgres", "log in"));
   }
   const statements = new Map<string, Statement>();
@@ -134,10 +137,10 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
   }
 
   /** Fails the current call and all pending ones up to the next `Sync`, which the server skips after an error. */
-  function failed(error: ReadonlyMap<string, string>): void {
-    let answer = failure(error.get("C") ?? "", error.get("M") ?? "");
+  function failed({ code, text, detail = "" }: SqlError): void {
+    let answer = failure(code, text);
     // For a foreign key violation, only the detail field names the other table. Omit the key's value, which may be private.
-    const [lack] = /is not present in table ".*"/.exec(error.get("D") ?? "") ?? [];
+    const [lack] = /is not present in table ".*"/.exec(detail) ?? [];
     if (lack !== undefined) answer = { ...answer, body: `The key ${lack}` };
     rows = new Rows();
     for (const each of expected) {
@@ -164,7 +167,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
       );
     } else if (name === "commandComplete") completed(fields.text());
     else if (name === "portalSuspended" || name === "emptyQuery") completed("SELECT");
-    else if (name === "error") failed(errorFieldsOf(body));
+    else if (name === "error") failed(errorOf(body));
     else if (name === "readyForQuery") {
       const last = expected.findIndex((each) => each.type === "sync" || each.type === "query");
       for (let at = 0; at <= last; at++) answerFirst(result ?? success("OK"));
@@ -190,3 +193,36 @@ function valueOf(text: string | null, column: Column | undefined): SqlValue | bo
   if (column.type === BOOLEAN_TYPE) return text === "t";
   return NUMBER_TYPES.has(column.type) ? numberOrText(text) : text;
 }
+
+const POSTGRES_ERRORS = {
+  cancel: ["57014", "canceling statement due to statement timeout"],
+  deadlock: ["40P01", "deadlock detected"],
+};
+
+const failPostgres: Substituter = (bytes, error) => {
+  const last = lastMessageAt(bytes, 5, (at) => 1 + bytes.readUInt32BE(at + 1));
+  if (last === null) return null;
+  const [code, text] = POSTGRES_ERRORS[error];
+  const sql = `DO $$ BEGIN RAISE EXCEPTION '${text}' USING ERRCODE = '${code}'; END $$`;
+  const messages =
+    bytes.toString("latin1", last, last + 1) === "Q"
+      ? [message("Q", sql)]
+      : [
+          message("P", "", sql, Buffer.alloc(2)),
+          message("B", Buffer.alloc(8)),
+          message("E", Buffer.alloc(5)),
+        ];
+  return { request: Buffer.concat([bytes.subarray(0, last), ...messages]) };
+};
+
+/** Keeps a simple query's implicit transaction open for 20 ms longer by appending a sleep. Other requests are left unchanged. */
+export const prolongPostgres: Substituter = (bytes) => {
+  if (
+    bytes.length < 6 ||
+    bytes.toString("latin1", 0, 1) !== "Q" ||
+    bytes.readUInt32BE(1) + 1 !== bytes.length
+  )
+    return null;
+  const sql = bytes.toString("utf8", 5, bytes.length - 1);
+  return { request: message("Q", `${sql}\n; DO $$ BEGIN PERFORM pg_sleep(0.02); END $$`) };
+};

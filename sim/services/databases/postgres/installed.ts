@@ -1,23 +1,33 @@
 /** Runs the host's installed PostgreSQL in the simulator. */
 import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { PORT, RECOVERY_MS, STARTING } from "./connections.ts";
-import type { PostgresSettings } from "./machine.ts";
-import { errorMessage, message, messagesOf, rowsOf, STARTUP, startupFieldsOf, startupOf } from "./wire.ts";
-import { applySchema } from "./schema/apply-schema.ts";
-import { quotedName, withCopies } from "./schema/load-copy.ts";
-import { readSchema, type Schema } from "./schema/read-schema.ts";
 import { BackendError } from "../../backends/backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../backends/copies.ts";
-import { NEEDS } from "../../backends/needs.ts";
+import { type Connection, withConnection } from "../../backends/installed/connection.ts";
 import type {
   ConnectionEnds,
   InstalledServer,
   Translator,
 } from "../../backends/installed/installed-server.ts";
-import { type Connection, withConnection } from "../../backends/installed/connection.ts";
+import { NEEDS } from "../../backends/needs.ts";
+import { quotedName } from "../sql/quoting.ts";
+import { PORT, RECOVERY_MS, STARTING } from "./connections.ts";
+import type { PostgresSettings } from "./machine.ts";
 import { queryPostgres } from "./query-rows.ts";
+import { applySchema } from "./schema/apply-schema.ts";
+import { withCopies } from "./schema/load-copy.ts";
+import { readSchema, type Schema } from "./schema/read-schema.ts";
 import { CTYPE, postgresStartSettings, postgresTarget } from "./settings.ts";
+import {
+  errorMessage,
+  message,
+  messagesOf,
+  STARTUP,
+  startupFieldsOf,
+  startupOf,
+  textRowsOf,
+  VERSION_3,
+} from "./wire.ts";
 
 /** Default settings that speed up startup and disable background work that a short run does not need. */
 const CONFIG = {
@@ -131,9 +141,8 @@ export function postgresServer(
 }
 
 function select(connection: Connection, database: string, sql: string): string[][] {
-  connection.ask(startupOf(STARTUP.subarray(4, 8), { user: "postgres", database }), isAnswered);
-  const answer = messagesOf(connection.ask(message("Q", sql), isAnswered));
-  return rowsOf(answer).map((row) => row.map((cell) => cell ?? ""));
+  connection.ask(startupOf(VERSION_3, { user: "postgres", database }), isAnswered);
+  return textRowsOf(messagesOf(connection.ask(message("Q", sql), isAnswered)));
 }
 
 const roleOf = (copy: Copy | undefined, user: string): string =>
@@ -162,7 +171,7 @@ async function apply(
     if (answer.length === 0) throw new BackendError("schema: PostgreSQL has closed the connection");
     return answer;
   }
-  exchange(startupOf(STARTUP.subarray(4, 8), { user: "postgres", database }));
+  exchange(startupOf(VERSION_3, { user: "postgres", database }));
   if (first !== undefined) exchange(message("Q", first));
   const { notes } = await applySchema(schema, exchange, "Install it for the PostgreSQL of this computer");
   connection.close();

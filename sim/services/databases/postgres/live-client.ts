@@ -1,20 +1,24 @@
-/** A minimal PostgreSQL client, whose session `pg_dump` can share. */
+/** A session on the user's running PostgreSQL server, which `pg_dump` can share. */
 import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import { builtModule } from "../../../engine/files/package-files.ts";
 import { Input, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
+import { type Connection, logInByScram } from "../live/connection.ts";
+import { postgresMd5 } from "../live/proofs.ts";
+import type { PgDumpJob, PgDumpMessage } from "./pg-dump-thread.ts";
 import {
-  errorFieldsOf,
-  type Message,
+  AUTHENTICATION,
+  encoded,
+  errorOf,
   message,
+  type Message,
   readFirstMessage,
   readMessage,
-  rowsOf,
+  REQUEST,
   startupOf,
+  textRowsOf,
+  VERSION_3,
 } from "./wire.ts";
-import { type Connection, logInByScram } from "../live/connection.ts";
-import type { PgDumpJob, PgDumpMessage } from "./pg-dump-thread.ts";
-import { postgresMd5 } from "../live/proofs.ts";
 
 export interface PostgresClient {
   /** Runs SQL and returns its rows. @param copied receives each row of `COPY` output */
@@ -23,8 +27,6 @@ export interface PostgresClient {
   pgDump(runs: PgDumpJob["runs"]): Promise<readonly string[]>;
 }
 
-const [SSL_REQUEST, VERSION_3] = [80_877_103, 0x3_0000];
-const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10 };
 export const TIMEOUTS = "set local lock_timeout = '5s'; set local statement_timeout = 0";
 /** Statements of `pg_dump` that we replace. They would lock even tables that the user cannot read, and wait for locks forever. */
 const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
@@ -32,16 +34,13 @@ const REPLACED = /^(?:LOCK TABLE|SET lock_timeout) /;
 const SEQUENCE_STATE = /^SELECT last_value, is_called FROM /;
 const LOCK_NOT_AVAILABLE = "55P03";
 
-const encoded = (messages: readonly Message[]): Buffer =>
-  Buffer.concat(messages.map(({ type, body }) => message(type, body)));
-
 function* readChecked(input: Input): Reading<Message> {
   const next = yield* readMessage(input);
   if (next.type !== "E") return next;
-  const fields = errorFieldsOf(next.body);
-  const advice =
-    fields.get("C") === LOCK_NOT_AVAILABLE ? ": end the transaction that has locked a table" : "";
-  throw new Error(`${fields.get("M")}${advice}`);
+  const { code, text } = errorOf(next.body);
+  throw new Error(
+    code === LOCK_NOT_AVAILABLE ? `${text}: end the transaction that has locked a table` : text,
+  );
 }
 
 function* readAnswer(input: Input, copied?: (row: Buffer) => void): Reading<Message[]> {
@@ -87,7 +86,7 @@ export async function connectPostgres(connection: Connection): Promise<PostgresC
   }
 
   return {
-    select: async (sql, copied) => rowsOf(await ask(sql, copied)).map((row) => row.map((cell) => cell ?? "")),
+    select: async (sql, copied) => textRowsOf(await ask(sql, copied)),
     async pgDump(runs) {
       const flag = new Int32Array(new SharedArrayBuffer(4));
       const workerData: PgDumpJob = { runs, flag };
@@ -110,7 +109,7 @@ export async function connectPostgres(connection: Connection): Promise<PostgresC
 async function logIn(connection: Connection): Promise<void> {
   const { isTls, user = "postgres", database = user, password } = connection.peer;
   if (isTls) {
-    const reply = await connection.ask(message("?", SSL_REQUEST).subarray(1), (input) => input.take(1));
+    const reply = await connection.ask(message("?", REQUEST.ssl).subarray(1), (input) => input.take(1));
     if (reply.toString() !== "S") throw new Error("it refuses TLS");
     await connection.secure();
   }

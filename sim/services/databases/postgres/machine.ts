@@ -1,21 +1,22 @@
 /** The settings of a `postgres()` machine. */
 import { isMainThread } from "node:worker_threads";
-import type { Setup } from "../../backends/installed/setup.ts";
+import { hashOf } from "../../../engine/files/disk-cache.ts";
+import { type BackendMachine, loadBackendProgram } from "../../backends/backend-machine.ts";
 import { readCopies } from "../../backends/copies.ts";
-import { copiesForPglite, withCopies } from "./schema/load-copy.ts";
-import { readSchema } from "./schema/read-schema.ts";
-import { loadBackendProgram, type BackendMachine } from "../../backends/backend-machine.ts";
+import type { Setup } from "../../backends/installed/setup.ts";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
-import { beginning, createDatabase, type Database } from "./pglite/database.ts";
-import type { Borrow, serve } from "./pglite/postgres-server.ts";
-import { message, quoted } from "./wire.ts";
-import { queryPostgres } from "./query-rows.ts";
+import { cachedResult } from "../../nodejs/files/cached-result.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
+import { quoted } from "../sql/quoting.ts";
+import { beginning, createDatabase, type Database } from "./pglite/database.ts";
 import { findPGlite, versionOf } from "./pglite/pglite.ts";
+import type { Borrow, serve } from "./pglite/postgres-server.ts";
 import type { PostgresSetup } from "./pglite/run-setup.ts";
 import { USE_INSTALLED } from "./pglite/session-functions.ts";
-import { hashOf } from "../../../engine/files/disk-cache.ts";
-import { cachedResult } from "../../nodejs/files/cached-result.ts";
+import { queryPostgres } from "./query-rows.ts";
+import { copiesForPglite, withCopies } from "./schema/load-copy.ts";
+import { readSchema } from "./schema/read-schema.ts";
+import { message, rollbackMessages } from "./wire.ts";
 
 export interface PostgresSettings {
   /** Database copies made by `cache-sim record`. Each run starts from this data. */
@@ -109,8 +110,7 @@ export async function loadPostgres(
           const surroundings = beginning(wallMs);
           const exchange = (bytes: Uint8Array): Uint8Array => database.answer(bytes, surroundings);
           // Reset the session first, because all clients have shared it.
-          const rollback = message("Q", "rollback");
-          exchange(Buffer.concat([rollback, message("S"), rollback, message("Q", "discard all")]));
+          exchange(Buffer.concat([...rollbackMessages(), message("Q", "discard all")]));
           for (const [name = "", value = ""] of database.defaults)
             exchange(message("Q", `select set_config(${quoted(name)}, ${quoted(value)}, false)`));
           return Buffer.from(exchange(messages));

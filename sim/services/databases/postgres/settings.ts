@@ -1,5 +1,4 @@
 /** Reads a PostgreSQL or PGlite database's version and settings, and defines which settings the simulator copies. */
-import { quoted } from "./wire.ts";
 import type { SettingsTarget } from "../../backends/settings/match-settings.ts";
 import {
   applicable,
@@ -10,6 +9,7 @@ import {
   settingsOf,
 } from "../../backends/settings/profile.ts";
 import { versionIn } from "../../backends/settings/versions.ts";
+import { quoted } from "../sql/quoting.ts";
 
 type Select = (sql: string) => Promise<string[][]>;
 

@@ -4,9 +4,11 @@
  * internal triggers.
  */
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
-import { errorFieldsOf, message, messagesOf, quoted, rowsOf, STARTUP } from "./wire.ts";
 import { type Change, type Description, parseExactly, type Store, undoSteps } from "../../stores/store.ts";
-import { POSTGRES_FORMATS, surplus } from "../../stores/stored-state.ts";
+import { surplus } from "../../stores/stored-state.ts";
+import { quoted } from "../sql/quoting.ts";
+import { POSTGRES_FORMATS } from "./read-rows.ts";
+import { errorIn, message, messagesOf, rowsOf, STARTUP } from "./wire.ts";
 
 const OWN = "information_schema.cache_sim";
 /** Fixed output formats, so that a row's text does not depend on the settings of the session that wrote it. */
@@ -118,10 +120,9 @@ export function openPostgres(access: ServerAccess): Store {
       if (isNew) ask(STARTUP, isAnswered);
       return messagesOf(ask(message("Q", settings + sql), isAnswered));
     });
-    const error = answer.find(({ type }) => type === "E");
-    if (error === undefined) return rowsOf(answer) as string[][];
-    const fields = errorFieldsOf(error.body);
-    throw new (LOCKED.has(fields.get("C") ?? "") ? UnavailableError : Error)(fields.get("M"));
+    const error = errorIn(answer);
+    if (error === null) return rowsOf(answer) as string[][];
+    throw new (LOCKED.has(error.code) ? UnavailableError : Error)(error.text);
   }
 
   function prepare(): void {

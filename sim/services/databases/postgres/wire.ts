@@ -9,6 +9,12 @@ export interface Message {
 /** A client's startup message, for protocol version 3 and the user `postgres`. */
 export const STARTUP = Buffer.from("\0\0\0\x17\0\x03\0\0user\0postgres\0\0", "latin1");
 
+export const VERSION_3 = 0x3_0000;
+/** The codes that take the place of the version in a first message that starts no session. */
+export const REQUEST = { cancel: 80_877_102, ssl: 80_877_103, gss: 80_877_104 };
+/** The kinds of authentication request that a server sends. */
+export const AUTHENTICATION = { ok: 0, cleartext: 3, md5: 5, sasl: 10, saslContinue: 11 };
+
 const LENGTH_BYTES = 4;
 const HEAD_BYTES = 5;
 
@@ -80,17 +86,6 @@ export function errorMessage({ severity = "ERROR", code, text, hint }: Problem):
   return message("E", ...fields, Buffer.from([0]));
 }
 
-/** Quotes text as a SQL string literal. */
-export function quoted(text: string): string {
-  return `'${text.replaceAll("'", "''")}'`;
-}
-
-/** The fields of an `ErrorResponse` by their letters: `C` is the SQLSTATE, `M` the message. */
-export function errorFieldsOf(body: Buffer): ReadonlyMap<string, string> {
-  const fields = body.toString().split("\0");
-  return new Map(fields.map((field) => [field.charAt(0), field.slice(1)]));
-}
-
 export interface Column {
   readonly name: string;
   /** The OID of the column's type. */
@@ -119,3 +114,48 @@ export function valuesOf(fields: Fields, textOf: (bytes: Buffer) => string = Str
 export function rowsOf(answer: readonly Message[]): (string | null)[][] {
   return answer.filter(({ type }) => type === "D").map(({ body }) => valuesOf(new Fields(body)));
 }
+
+/** The fields of an error response. */
+export interface SqlError {
+  /** The SQLSTATE error code. */
+  readonly code: string;
+  readonly text: string;
+  readonly detail: string | undefined;
+  readonly hint: string | undefined;
+  readonly context: string | undefined;
+  /** The error's 1-based character position in the statement. Many errors have none. */
+  readonly position: number | undefined;
+}
+
+/** Parses the body of an `ErrorResponse`, in which a letter precedes each field. */
+export function errorOf(body: Buffer): SqlError {
+  const texts = body.toString().split("\0");
+  const fields = new Map(texts.map((field) => [field.charAt(0), field.slice(1)]));
+  return {
+    code: fields.get("C") ?? "",
+    text: fields.get("M") ?? "",
+    detail: fields.get("D"),
+    hint: fields.get("H"),
+    context: fields.get("W"),
+    position: fields.has("P") ? Number(fields.get("P")) : undefined,
+  };
+}
+
+export function errorIn(answer: readonly Message[]): SqlError | null {
+  const error = answer.find(({ type }) => type === "E");
+  return error === undefined ? null : errorOf(error.body);
+}
+
+/** Like `rowsOf`, but returns NULL as an empty string. */
+export const textRowsOf = (answer: readonly Message[]): string[][] =>
+  rowsOf(answer).map((row) => row.map((cell) => cell ?? ""));
+
+export const encoded = (messages: readonly Message[]): Buffer =>
+  Buffer.concat(messages.map(({ type, body }) => message(type, body)));
+
+/** The messages that roll back any open transaction. After an error, PostgreSQL skips all messages until a Sync. */
+export const rollbackMessages = (): Buffer[] => [
+  message("Q", "rollback"),
+  message("S"),
+  message("Q", "rollback"),
+];

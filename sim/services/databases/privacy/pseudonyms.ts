@@ -10,7 +10,7 @@ import { memoized } from "../../../engine/kernel/collections.ts";
 import { readableText } from "../../../engine/text/secret-search.ts";
 import { LAYOUT } from "../../../engine/text/secrets.ts";
 import type { Copy } from "../../backends/copies.ts";
-import { readCopyTexts } from "./copy-texts.ts";
+import { COPIES } from "../registry/copies.ts";
 import { TextSet } from "./text-set.ts";
 import { type Vocabulary, vocabularyOf, WORD } from "./words.ts";
 
@@ -49,7 +49,8 @@ function indexCopies(copies: Copies): { stored: TextSet; schema: Vocabulary; key
       if (at > 0) stored.add(phraseOf(words.slice(Math.max(0, at - 2), at + 1)));
     });
   }
-  for (const copy of copies) readCopyTexts(copy, { value, schema: (text) => void schema.add(text) });
+  for (const { kind, body } of copies)
+    COPIES[kind].readTexts(body, { value, schema: (text) => void schema.add(text) });
   return { stored, schema: vocabularyOf([...schema].join("\n")), key: key.digest() };
 }
 

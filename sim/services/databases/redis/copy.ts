@@ -3,6 +3,7 @@ import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { latin1Command, readResp, type RespValue } from "../../../engine/wire/resp.ts";
 import type { Connection } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
+import type { OpenRows, Rows } from "../live/read-rows.ts";
 import type { Source } from "../live/source.ts";
 import { redisProfile } from "./settings.ts";
 
@@ -24,7 +25,7 @@ const [KEYS_AT_ONCE, ITEMS_AT_ONCE] = [200, 1000];
 const SAMPLE_COUNT = 2000;
 
 const asBytes = (text: string): string => Buffer.from(text).toString("latin1");
-export const asText = (bytes: string): string => Buffer.from(bytes, "latin1").toString();
+const asText = (bytes: string): string => Buffer.from(bytes, "latin1").toString();
 
 function* readReplies(input: Input, count: number): Reading<(RespValue | Error)[]> {
   const replies = [];
@@ -42,7 +43,7 @@ function checked<T>(reply: RespValue | Error | undefined): T {
   return reply as T;
 }
 
-export async function connectRedis(connection: Connection): Promise<{ run: Run; refusal: unknown }> {
+async function connectRedis(connection: Connection): Promise<{ run: Run; refusal: unknown }> {
   const { isTls, user, password } = connection.peer;
   const run: Run = (commands) =>
     connection.ask(Buffer.from(commands.map(latin1Command).join(""), "latin1"), (input) =>
@@ -56,7 +57,7 @@ export async function connectRedis(connection: Connection): Promise<{ run: Run; 
   return { run, refusal };
 }
 
-export async function openRedis(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
   const { run, refusal } = await connectRedis(connection);
   const info = checked<string>((await run([["INFO"]]))[0]);
   if (info.includes("cluster_enabled:1"))
@@ -105,7 +106,7 @@ export async function openRedis(connection: Connection, recorded: Peer): Promise
   };
 }
 
-export async function* scan(run: Run, database: string): AsyncGenerator<string[]> {
+async function* scan(run: Run, database: string): AsyncGenerator<string[]> {
   checked((await run([["SELECT", database]]))[0]);
   let [cursor, keys]: [string, string[]] = ["0", []];
   do {
@@ -114,11 +115,7 @@ export async function* scan(run: Run, database: string): AsyncGenerator<string[]
   } while (cursor !== "0");
 }
 
-export async function copyKeys(
-  run: Run,
-  all: readonly string[],
-  write: (command: Command) => void,
-): Promise<void> {
+async function copyKeys(run: Run, all: readonly string[], write: (command: Command) => void): Promise<void> {
   const types = await run(all.map((key) => ["TYPE", key]));
   const keys = all.flatMap((key, index) => {
     const type = checked<string>(types[index]);
@@ -195,3 +192,31 @@ function* streamCommands(key: string, stream: Record<string, unknown>): Generato
       );
   }
 }
+
+export const openRows: OpenRows = async (connection, _marks, isLeftOut) => {
+  const { run } = await connectRedis(connection);
+  return async () => {
+    const rows: Rows = new Map();
+    for (const [, number = ""] of String(await run([["INFO", "keyspace"]])).matchAll(/^db(\d+):/gm)) {
+      const byKey = new Map<string, string[][]>();
+      function write([...command]: readonly string[]): void {
+        const [name = "", key = ""] = command[0] === "XGROUP" ? command.slice(1) : command;
+        // Round the expiry time to a second, since it is computed from a TTL and would differ on every read.
+        if (name.endsWith("PEXPIREAT")) command[2] = String(1000 * Math.ceil(Number(command[2]) / 1000));
+        if (name === "DEL") byKey.set(key, []);
+        else byKey.get(key)?.push(command);
+      }
+      for await (const keys of scan(run, number))
+        await copyKeys(
+          run,
+          keys.filter((key) => !isLeftOut(asText(key))),
+          write,
+        );
+      rows.set(
+        number,
+        [...byKey.values()].map((commands) => JSON.stringify(commands)),
+      );
+    }
+    return rows;
+  };
+};

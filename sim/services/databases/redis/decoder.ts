@@ -3,11 +3,17 @@ import { exists, getKeyIndexes, hasFlag } from "@ioredis/commands";
 import type { CallAnswer, DatabaseAction } from "../../../engine/contract/call.ts";
 import { isRandom, isSecret } from "../../../engine/text/secret-names.ts";
 import type { Secrets } from "../../../engine/text/secrets.ts";
-import { type Decoder, type Exchange, type Request, success, withBody } from "../../wire/decoder.ts";
 import type { Reading } from "../../../engine/wire/input.ts";
-import { readResp, type RespValue as Value } from "../../../engine/wire/resp.ts";
+import { readResp, respCommand, type RespValue as Value } from "../../../engine/wire/resp.ts";
+import {
+  type Decoder,
+  type Exchange,
+  type Request,
+  type Substituter,
+  success,
+  withBody,
+} from "../../wire/decoder.ts";
 import { bytesText, isWord } from "../../wire/values.ts";
-import { failRedis } from "../real-errors.ts";
 
 const HOUSEKEEPING = /^(?:AUTH|HELLO|CLIENT|SELECT|PING|INFO|QUIT|COMMAND|READONLY|CLUSTER|SCRIPT)$/;
 const ACTIONS: Readonly<Record<string, DatabaseAction>> = {
@@ -140,3 +146,13 @@ function replyOf(type: string, value: Value, secrets: Secrets): CallAnswer {
   if ("+-!".includes(type)) return { status: text.split(" ")[0] ?? "", summary: text, isError: type !== "+" };
   return withBody(type === ":" ? "integer" : "string", text);
 }
+
+const failRedis: Substituter = (bytes, _error, { kind }) => {
+  if (bytes.toString("latin1", 0, 1) !== "*") return null;
+  const [command = ""] = kind.toLowerCase().split(" ");
+  const text =
+    !exists(command) || !hasFlag(command, "denyoom")
+      ? "LOADING Redis is loading the dataset in memory"
+      : "OOM command not allowed when used memory > 'maxmemory'.";
+  return { request: Buffer.from(respCommand(["EVAL", `return redis.error_reply("${text}")`, "0"])) };
+};

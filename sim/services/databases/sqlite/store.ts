@@ -1,14 +1,15 @@
 /** Tracks data changes in a machine's SQLite databases. A changed database is reread through the program's own SQLite binding. */
 import type { Data } from "../../../engine/contract/history.ts";
-import { numberIfExact } from "../../stores/numbers.ts";
 import { type ClientHook, UnavailableError } from "../../backends/store-access.ts";
+import { basename } from "../../nodejs/host/paths.ts";
 import { fsOf, type ProgramInstance } from "../../nodejs/program-instance.ts";
 import { IN_MEMORY, sqliteOn } from "../../nodejs/sqlite/gate.ts";
 import type { Connection } from "../../nodejs/sqlite/library.ts";
 import { type ProgramDisk, runningOn } from "../../stores/files.ts";
+import { numberIfExact } from "../../stores/numbers.ts";
 import { contentOf, jsonOrText, type Rows, Snapshot, type Store, undoSteps } from "../../stores/store.ts";
-import { basename } from "../../nodejs/host/paths.ts";
-import { SQLITE_SCHEMA, SQLITE_TABLES } from "../../stores/stored-state.ts";
+import { quoted, quotedName } from "../sql/quoting.ts";
+import { SQLITE_SCHEMA, SQLITE_TABLES } from "./read-rows.ts";
 
 type Query = (sql: string) => string[][];
 
@@ -28,9 +29,6 @@ const VERSION =
 const TRIGGERS = `select name, sql from sqlite_master where type = 'trigger'
   and not exists (select 1 from pragma_table_list v where v.type = 'virtual' and instr(sql, v.name))`;
 const LOCKED = /\b(?:locked|busy|within a transaction)\b/;
-
-const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`;
-const quoted = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
 /** @param hook called when a program has opened a database */
 export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): Store {
@@ -92,12 +90,12 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
         const columns = query(`select name, pk, hidden from pragma_table_xinfo(${quoted(name)})`).map(
           ([column = "", key, hidden]) => ({ name: column, isKey: key !== "0", isGenerated: hidden !== "0" }),
         );
-        const literals = columns.map((column, index) => `quote(${identifier(column.name)}) as c${index}`);
+        const literals = columns.map((column, index) => `quote(${quotedName(column.name)}) as c${index}`);
         const place = `${path}\0${name}`;
         gone.delete(place);
         tables.set(place, { path, name, columns });
         into(place, {
-          stored: query(`select ${literals.join()} from ${identifier(name)}`).map((row) =>
+          stored: query(`select ${literals.join()} from ${quotedName(name)}`).map((row) =>
             JSON.stringify(row),
           ),
           describe: (stored) => ({
@@ -149,7 +147,7 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
       for (const path of new Set(steps.map((step) => step.path))) {
         const exists = inTransaction(path, (query, connection) => {
           const triggers = query(TRIGGERS);
-          for (const [name = ""] of triggers) connection.exec(`drop trigger ${identifier(name)}`);
+          for (const [name = ""] of triggers) connection.exec(`drop trigger ${quotedName(name)}`);
           for (const step of steps.filter((each) => each.path === path)) {
             for (const stored of step.added) connection.exec(deletion(step, stored));
             for (const stored of step.removed) connection.exec(insertion(step, stored));
@@ -221,15 +219,15 @@ function valueOf(literal: string): Data {
 function deletion({ name, columns }: Table, stored: string): string {
   const cells = cellsOf(columns, stored);
   const key = cells.filter(({ isKey }) => isKey);
-  const table = identifier(name);
+  const table = quotedName(name);
   if (key.length > 0)
-    return `delete from ${table} where ${key.map((cell) => `${identifier(cell.name)} is ${cell.literal}`).join(" and ")}`;
-  const same = cells.map((cell) => `quote(${identifier(cell.name)}) = ${quoted(cell.literal)}`).join(" and ");
+    return `delete from ${table} where ${key.map((cell) => `${quotedName(cell.name)} is ${cell.literal}`).join(" and ")}`;
+  const same = cells.map((cell) => `quote(${quotedName(cell.name)}) = ${quoted(cell.literal)}`).join(" and ");
   return `delete from ${table} where _rowid_ = (select max(_rowid_) from ${table} where ${same})`;
 }
 
 function insertion({ name, columns }: Table, stored: string): string {
   const cells = cellsOf(columns, stored).filter(({ isGenerated }) => !isGenerated);
-  const [names, values] = [cells.map((cell) => identifier(cell.name)), cells.map(({ literal }) => literal)];
-  return `insert into ${identifier(name)} (${names.join()}) values (${values.join()})`;
+  const [names, values] = [cells.map((cell) => quotedName(cell.name)), cells.map(({ literal }) => literal)];
+  return `insert into ${quotedName(name)} (${names.join()}) values (${values.join()})`;
 }

@@ -5,10 +5,10 @@
 // oxlint-disable-next-line no-restricted-imports -- It writes to a socket.
 import fs from "node:fs";
 import type net from "node:net";
-import { POSTGRES_FORMATS } from "../../stores/stored-state.ts";
 import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
-import { errorFieldsOf, type Message, message, readMessage, rowsOf } from "../../databases/postgres/wire.ts";
-import { readNow, type RowReading, type Rows } from "../tests/read-rows.ts";
+import { errorIn, message, type Message, readMessage, rowsOf } from "../../databases/postgres/wire.ts";
+import { readNow, type RowReading, type Rows } from "../../databases/live/read-rows.ts";
+import { POSTGRES_FORMATS } from "../../databases/postgres/read-rows.ts";
 
 const { readSync, writeSync } = fs;
 const POLL_MS = 0.1;
@@ -38,8 +38,8 @@ function select(descriptor: number, sql: string): string[][] {
       input.add(chunk.subarray(0, length));
     }
   }
-  const error = answer.find(({ type }) => type === "E");
-  if (error !== undefined) throw new Error(errorFieldsOf(error.body).get("M"));
+  const error = errorIn(answer);
+  if (error !== null) throw new Error(error.text);
   return rowsOf(answer) as string[][];
 }
 

@@ -4,11 +4,13 @@ import { memoized } from "../../../engine/kernel/collections.ts";
 import type { SessionSettings } from "../events.ts";
 import { type Peer, storeKey } from "../../databases/live/peer.ts";
 import type { SeeTraffic } from "../stores/watch-connections.ts";
-import { postgresRows, readLater, readNow, type Rows, sqliteRows } from "../tests/read-rows.ts";
 import type { EventLog } from "./event-log.ts";
 import { PostgresSession } from "./open-transactions.ts";
 import { leftOutBy } from "../../databases/live/source.ts";
 import { WrittenFiles } from "./written-files.ts";
+import { readLater, readNow, type Rows } from "../../databases/live/read-rows.ts";
+import { postgresRows } from "../../databases/postgres/read-rows.ts";
+import { sqliteRows } from "../../databases/sqlite/read-rows.ts";
 
 /** A connection from better-sqlite3's addon, `node:sqlite` or sqlite3. Only sqlite3 has `all`. */
 export interface SqliteConnection {

@@ -2,7 +2,7 @@
 import { readFileSync, statSync } from "node:fs";
 import { dirname, relative, sep } from "node:path";
 import type { IsLeftOut } from "../../databases/live/source.ts";
-import type { Rows } from "../tests/read-rows.ts";
+import type { Rows } from "../../databases/live/read-rows.ts";
 
 const FILE_BYTES_MAX = 1_000_000;
 /** Only the most recent files are tracked, since a test suite may never clean up. */

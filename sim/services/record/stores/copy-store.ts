@@ -5,6 +5,8 @@ import { headLine } from "../../backends/copies.ts";
 import { Connection, type Limits } from "../../databases/live/connection.ts";
 import { addressOf, isStore, loginVariable, type Peer, peerOfUrl } from "../../databases/live/peer.ts";
 import { leftOutBy, type Source, type TableSize } from "../../databases/live/source.ts";
+import type { DatabaseKind } from "../../backends/needs.ts";
+import { COPIES } from "../../databases/registry/copies.ts";
 
 export interface StoreSize {
   readonly bytes: number;
@@ -22,13 +24,6 @@ export interface CopyOptions {
 }
 
 export class CopyTooLargeError extends Error {}
-
-const SOURCES = {
-  postgres: async () => (await import("../../databases/postgres/copy.ts")).openPostgres,
-  mysql: async () => (await import("../../databases/mysql/copy.ts")).openMysql,
-  mongodb: async () => (await import("../../databases/mongodb/copy.ts")).openMongodb,
-  redis: async () => (await import("../../databases/redis/copy.ts")).openRedis,
-};
 const BUFFER_BYTES = 2 ** 18;
 /** An allowance for the protocol overhead that a server sends in addition to the rows. */
 const SLACK_BYTES = 2 ** 25;
@@ -86,14 +81,17 @@ const titleOf = (peer: Peer): string =>
 async function withSource<T>(
   peer: Peer,
   limits: Limits,
-  work: (source: Source, kind: keyof typeof SOURCES) => Promise<T>,
+  work: (source: Source, kind: DatabaseKind) => Promise<T>,
 ): Promise<T> {
   if (!isStore(peer)) throw new Error(`${titleOf(peer)} is no store`);
   const login = withGivenLogin(peer);
-  const open = await SOURCES[peer.protocol]();
+  const { openSource } = await COPIES[peer.protocol].load();
   const connection = new Connection(login, limits);
   try {
-    return await work(await open(connection, peer.hasUnknownPassword === true ? login : peer), peer.protocol);
+    return await work(
+      await openSource(connection, peer.hasUnknownPassword === true ? login : peer),
+      peer.protocol,
+    );
   } catch (error) {
     if (error instanceof CopyTooLargeError || limits.signal?.aborted === true) throw error;
     if ((error as NodeJS.ErrnoException).code === "ENOSPC")

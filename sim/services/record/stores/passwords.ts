@@ -4,14 +4,8 @@
  */
 import { isUtf8 } from "node:buffer";
 import crypto from "node:crypto";
+import type { Candidates } from "../../databases/live/login-watch.ts";
 import { lookBefore } from "../look-before.ts";
-
-/** Strings that may be a password, most recent first. */
-export interface Candidates {
-  /** Strings that were used as HMAC or PBKDF2 keys. */
-  readonly keys: readonly string[];
-  readonly hashed: readonly string[];
-}
 
 const [LENGTH_MAX, COUNT_MAX] = [1024, 128];
 

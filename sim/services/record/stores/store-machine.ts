@@ -1,10 +1,12 @@
 /** Describes the simulated database machine that starts from the recorded copies of one server. */
-import { NEEDS } from "../../backends/needs.ts";
-import { addressOf, type Peer, STORE_PORTS, type StoreProtocol } from "../../databases/live/peer.ts";
+import { type DatabaseKind, NEEDS } from "../../backends/needs.ts";
+import { addressOf, type Peer } from "../../databases/live/peer.ts";
+import { ADDRESSES } from "../../databases/registry/addresses.ts";
+import { COPIES } from "../../databases/registry/copies.ts";
 
 export interface StoreMachine {
   /** The name of the `cache-sim/node` function that declares the machine. */
-  readonly call: StoreProtocol;
+  readonly call: DatabaseKind;
   readonly options: Record<string, unknown>;
   readonly port: number;
   /** The recorded addresses that `forward` must redirect to this machine, as `host:port` or a socket path. */
@@ -12,9 +14,7 @@ export interface StoreMachine {
   readonly notes: string[];
 }
 
-const EXTENSIONS = { postgres: ".sql", mysql: ".sql", mongodb: ".mongodb", redis: ".redis" };
-
-export const copyExtension = ({ protocol }: Peer): string => EXTENSIONS[protocol as StoreProtocol];
+export const copyExtension = ({ protocol }: Peer): string => COPIES[protocol as DatabaseKind].extension;
 
 /**
  * Derives the machine's settings from the copies alone, whatever is installed here. @param copies the copies of one server,
@@ -28,7 +28,7 @@ export function storeMachineOf(
     (one, other) => Number(one.peer.database === "postgres") - Number(other.peer.database === "postgres"),
   );
   const peers = ordered.map(({ peer }) => peer);
-  const { protocol, database } = peers[0] as Peer & { readonly protocol: StoreProtocol };
+  const { protocol, database } = peers[0] as Peer & { readonly protocol: DatabaseKind };
   const files = [...new Set(ordered.map(({ file }) => file))];
   const replicaSet = peers.find((peer) => peer.replicaSet !== undefined)?.replicaSet;
   return {
@@ -40,7 +40,7 @@ export function storeMachineOf(
       ...(replicaSet !== undefined && { replicaSet }),
       data: files.length === 1 ? files[0] : files,
     },
-    port: STORE_PORTS[protocol],
+    port: ADDRESSES[protocol].port,
     addresses: [...new Set(peers.flatMap((peer) => [addressOf(peer), ...(peer.seeds ?? [])]))],
     notes: peers.some(({ isTls }) => isTls)
       ? [

@@ -4,10 +4,11 @@ import net from "node:net";
 import { resolve } from "node:path";
 import type { TLSSocket } from "node:tls";
 import { Input, type Reading } from "../../../engine/wire/input.ts";
-import { type Watch, watchOf } from "./logins.ts";
-import { lookBefore } from "../look-before.ts";
-import { watchCrypto } from "./passwords.ts";
+import type { LoginWatch } from "../../databases/live/login-watch.ts";
 import { addressOf, isStore, type Peer } from "../../databases/live/peer.ts";
+import { lookBefore } from "../look-before.ts";
+import { watchOf } from "./logins.ts";
+import { watchCrypto } from "./passwords.ts";
 
 /** A plain or TLS socket. Upgrading a connection to TLS creates a new socket, whose `_parent` is the original. */
 type Socket = net.Socket &
@@ -47,7 +48,7 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
   /** The MongoDB replica set name of each server address. */
   const replicaSets = new Map<string, string>();
 
-  function watchFor(watched: Watched): Watch {
+  function watchFor(watched: Watched): LoginWatch {
     const { address, client, server } = watched;
     const name = addressOf(address);
     return {

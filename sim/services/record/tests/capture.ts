@@ -8,9 +8,10 @@ import type { TestEvent } from "../events.ts";
 import type { SeenProcess } from "../processes.ts";
 import type { RecordedCall } from "../providers/watch-calls.ts";
 import { kindOf, requestOf } from "../served.ts";
-import { type Peer, storeKey, type StoreProtocol } from "../../databases/live/peer.ts";
+import { type Peer, storeKey } from "../../databases/live/peer.ts";
 import { leftOutBy } from "../../databases/live/source.ts";
 import { StoreReader } from "./store-reader.ts";
+import type { DatabaseKind } from "../../backends/needs.ts";
 
 /** The size limit for all states and requests of a suite, which must fit in memory as one JSON string. */
 const SUITE_BYTES_MAX = 150_000_000;
@@ -82,7 +83,7 @@ export class Capture {
     { peer, isUsed, needsRows }: Of<"store">,
     signal: AbortSignal,
   ): Promise<void> {
-    const [kind, key] = [peer.protocol as StoreProtocol, storeKey(peer)];
+    const [kind, key] = [peer.protocol as DatabaseKind, storeKey(peer)];
     const without = await this.stores.allow(peer, signal);
     if (without === undefined) return;
     // Recopy once a request really uses a database. Tests also connect to others, for example to create the test database.

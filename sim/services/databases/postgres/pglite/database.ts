@@ -3,16 +3,16 @@
  * runs and resets it before each. It gets its time and randomness from the caller.
  */
 import { WALL_START_MS } from "../../../../engine/world/clocks/machine-clock.ts";
-import { applySchema, type AppliedSchema } from "../schema/apply-schema.ts";
+import { matchSettings } from "../../../backends/settings/match-settings.ts";
+import { type AppliedSchema, applySchema } from "../schema/apply-schema.ts";
 import type { Schema } from "../schema/read-schema.ts";
 import { type Exchange, Session } from "../schema/session.ts";
+import { postgresTarget } from "../settings.ts";
+import { encoded, messagesOf, STARTUP } from "../wire.ts";
 import { createLibraries, offerExtensions } from "./extensions.ts";
 import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
-import { message, messagesOf, STARTUP } from "../wire.ts";
 import { offerSleep, SESSION_FUNCTIONS } from "./session-functions.ts";
 import { takeSnapshot } from "./wasm-snapshot.ts";
-import { matchSettings } from "../../../backends/settings/match-settings.ts";
-import { postgresTarget } from "../settings.ts";
 
 export interface Database extends AppliedSchema {
   /** Restores the database to its initial state. */
@@ -81,7 +81,7 @@ export async function createDatabase(
       const saved = await (await database.dumpDataDir("none")).arrayBuffer();
       return { notes, defaults: latest, files: new Uint8Array(saved) };
     },
-    parameters: Buffer.concat(greeting.map(({ type, body }) => message(type, body))),
+    parameters: encoded(greeting),
     reset() {
       restore();
       restoreLibraries();

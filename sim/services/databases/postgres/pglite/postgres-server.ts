@@ -3,20 +3,22 @@
  * transaction, as if that transaction locked everything.
  */
 import { createServer, type Socket } from "node:net";
-import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "../connections.ts";
-import type { Database } from "./database.ts";
 import { Input, withoutWaiting } from "../../../../engine/wire/input.ts";
+import { quoted } from "../../sql/quoting.ts";
+import { endOnSigterm, PORT, RECOVERY_MS, STARTING, takeStartup } from "../connections.ts";
 import {
+  AUTHENTICATION,
   errorMessage,
   message,
   type Message,
   messagesOf,
   type Problem,
-  quoted,
   readMessage,
+  rollbackMessages,
   rowsOf,
   textsOf,
 } from "../wire.ts";
+import type { Database } from "./database.ts";
 import { USE_INSTALLED } from "./session-functions.ts";
 import { createSessionObjects } from "./session-objects.ts";
 import { ChangingFunctions, createSessionSettings, type SessionSettings } from "./session-settings.ts";
@@ -87,7 +89,7 @@ export function serve(
   let count = 0;
   let isReady = !isRecovering;
   if (isRecovering) {
-    takeBack();
+    ask(...rollbackMessages());
     ask(message("Q", "discard all"));
     setTimeout(() => (isReady = true), RECOVERY_MS);
   }
@@ -96,12 +98,6 @@ export function serve(
   const functions = new ChangingFunctions();
   /** Closed sessions whose temporary objects must be dropped before the next transaction. */
   const closed: Session[] = [];
-
-  /** Rolls back a client's open transaction. Sync is needed because, after an error, PostgreSQL skips all messages until one. */
-  function takeBack(): void {
-    const rollback = message("Q", "rollback");
-    ask(rollback, message("S"), rollback);
-  }
 
   function open(socket: Socket, first: Buffer): Session | null {
     if (!isReady || sessions.size >= connectionsMax) {
@@ -125,7 +121,7 @@ export function serve(
     limit(session, "idle", "idle_session_timeout");
     socket.write(
       Buffer.concat([
-        message("R", 0),
+        message("R", AUTHENTICATION.ok),
         database.parameters,
         message("K", session.pid, session.secret),
         message("Z", Buffer.from("I")),
@@ -139,7 +135,7 @@ export function serve(
     queue.delete(session);
     for (const timer of session.timers.values()) clearTimeout(timer);
     if (holder === session) {
-      takeBack();
+      ask(...rollbackMessages());
       holder = null;
     }
     for (const name of session.settings.statements) ask(message("C", Buffer.from("S"), name));

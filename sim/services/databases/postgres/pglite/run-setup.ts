@@ -1,7 +1,7 @@
-import { message, messagesOf } from "../wire.ts";
+import { runSimulated, runSteps, type SetupStep } from "../../../backends/installed/prepare-files.ts";
 import type { Program } from "../../../nodejs/program/program.ts";
 import type { Hashed } from "../../../nodejs/work/hash-watch.ts";
-import { runSimulated, runSteps, type SetupStep } from "../../../backends/installed/prepare-files.ts";
+import { message, messagesOf, rollbackMessages } from "../wire.ts";
 import { beginning, type Database, type SavedDatabase } from "./database.ts";
 import type { serve } from "./postgres-server.ts";
 import { SWAP_LOCKS, USE_INSTALLED } from "./session-functions.ts";
@@ -38,8 +38,7 @@ export async function runSetup(
   const hashed = await runSteps(steps, async (step, seed) => {
     const problem = await runSimulated(() => serving, { host, step, seed, startMs, advice });
     // Roll back any transaction that the program left open, and reset the session.
-    const rollback = message("Q", "rollback");
-    for (const each of [rollback, message("S"), rollback, message("Q", "discard all")]) send(each);
+    for (const each of [...rollbackMessages(), message("Q", "discard all")]) send(each);
     return problem;
   });
   swapLocks();

@@ -2,7 +2,8 @@
  * Keeps each client's session objects separate, although all clients share PGlite's one session. Temporary objects are hidden
  * while another client runs. Held cursors and `PREPARE` statements cannot be hidden, so other clients may not use their names.
  */
-import { message, quoted, rowsOf } from "../wire.ts";
+import { quoted } from "../../sql/quoting.ts";
+import { message, rowsOf } from "../wire.ts";
 import type { Ask } from "./session-settings.ts";
 import type { Feature } from "./used-features.ts";
 

@@ -1,5 +1,7 @@
 /** Keeps each client's settings and prepared statements separate, although all clients share one PGlite session. */
-import { message, type Message, quoted, rowsOf, textsOf } from "../wire.ts";
+import { Fields } from "../../../../engine/wire/input.ts";
+import { quoted } from "../../sql/quoting.ts";
+import { message, type Message, rowsOf, textsOf, valuesOf } from "../wire.ts";
 
 export type Ask = (...messages: readonly Uint8Array[]) => readonly Message[];
 
@@ -191,5 +193,5 @@ export function createSessionSettings(
 
 /** @param rest the part of a Bind message after the names: format codes, then values encoded as in a DataRow */
 function parametersOf(rest: Buffer): readonly (string | null)[] {
-  return rowsOf([{ type: "D", body: rest.subarray(2 + 2 * rest.readInt16BE(0)) }])[0] ?? [];
+  return valuesOf(new Fields(rest.subarray(2 + 2 * rest.readInt16BE(0))));
 }

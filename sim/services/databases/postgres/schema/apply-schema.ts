@@ -4,11 +4,13 @@
  * roles are missing.
  */
 import { BackendError } from "../../../backends/backend-error.ts";
-import { quotedName, runStepOfCopy } from "./load-copy.ts";
+import { quotedName } from "../../sql/quoting.ts";
+import type { SqlError } from "../wire.ts";
+import { runStepOfCopy } from "./load-copy.ts";
 import { isAboutStorage, onOwnDatabase } from "./one-database.ts";
 import type { Schema } from "./read-schema.ts";
-import { CONNECT, type Script, type SchemaStep, toScript } from "./script.ts";
-import { AS_SUPERUSER, type Exchange, Session, type SqlError } from "./session.ts";
+import { CONNECT, type SchemaStep, type Script, toScript } from "./script.ts";
+import { AS_SUPERUSER, type Exchange, Session } from "./session.ts";
 import { HOSTED_EXTENSION, SUPABASE_NOTE, SUPABASE_SCHEMAS, SUPABASE_SQL } from "./supabase.ts";
 
 export interface AppliedSchema {

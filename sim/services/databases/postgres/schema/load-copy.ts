@@ -1,8 +1,10 @@
 /** Loads a recorded PostgreSQL copy as part of a schema. The server may be older than the recorded one, and may lack its locales. */
 import { type Copy, notesOf } from "../../../backends/copies.ts";
+import { quotedName } from "../../sql/quoting.ts";
+import type { SqlError } from "../wire.ts";
 import type { Schema } from "./read-schema.ts";
 import { type SchemaStep, toScript } from "./script.ts";
-import type { Session, SqlError } from "./session.ts";
+import type { Session } from "./session.ts";
 
 const CODE = { foreignKey: "23503", existingObject: "42710", existingSchema: "42P06" };
 const MISSING_COLLATION = /^collation "pg_catalog\.(.+)" for encoding .* does not exist$/;
@@ -13,8 +15,6 @@ const GRANT_NEW_OBJECTS = ["schemas", "tables", "sequences"]
   .join("\n");
 /** Matches the `MAINTAIN` privilege in a grant. It was added in PostgreSQL 17, so older servers reject it. */
 const MAINTAIN = /,MAINTAIN\b|\bMAINTAIN,/;
-
-export const quotedName = (name: string): string => `"${name.replaceAll('"', '""')}"`;
 
 /** Adds database copies to a schema. The copies are loaded before the schema's own scripts. */
 export function withCopies(schema: Schema, copies: readonly Copy[], database = "postgres"): Schema {

@@ -1,20 +1,8 @@
 /** The database session in which a schema is applied, on PGlite or on an installed PostgreSQL. */
-import { errorFieldsOf, type Message, message, messagesOf, rowsOf } from "../wire.ts";
+import { errorIn, message, type Message, messagesOf, type SqlError, textRowsOf } from "../wire.ts";
 
 /** Sends PostgreSQL protocol messages, and returns the server's complete response. */
 export type Exchange = (messages: Buffer) => Uint8Array | Promise<Uint8Array>;
-
-/** The fields of a PostgreSQL error that schema loading uses. */
-export interface SqlError {
-  /** The SQLSTATE error code. */
-  readonly code: string;
-  readonly text: string;
-  readonly detail: string | undefined;
-  readonly hint: string | undefined;
-  readonly context: string | undefined;
-  /** The error's 1-based character position in the statement. Many errors have none. */
-  readonly position: number | undefined;
-}
 
 /** Selects the session defaults set by `ALTER DATABASE` and `ALTER ROLE`, with the most specific ones last. */
 const DEFAULTS = `select split_part(pair, '=', 1), substr(pair, strpos(pair, '=') + 1)
@@ -57,7 +45,7 @@ export class Session {
   }
 
   async select(sql: string): Promise<string[][]> {
-    return rowsOf(await this.ask(sql)).map((row) => row.map((value) => value ?? ""));
+    return textRowsOf(await this.ask(sql));
   }
 
   /** The names and values of the settings with which a new session begins. */
@@ -84,18 +72,4 @@ export class Session {
     if (status !== undefined) this.isInTransaction = status.body.toString() !== "I";
     return answer;
   }
-}
-
-function errorIn(answer: readonly Message[]): SqlError | null {
-  const error = answer.find(({ type }) => type === "E");
-  if (error === undefined) return null;
-  const fields = errorFieldsOf(error.body);
-  return {
-    code: fields.get("C") ?? "",
-    text: fields.get("M") ?? "",
-    detail: fields.get("D"),
-    hint: fields.get("H"),
-    context: fields.get("W"),
-    position: fields.has("P") ? Number(fields.get("P")) : undefined,
-  };
 }

@@ -1,17 +1,25 @@
-/** A minimal client for MySQL and MariaDB. */
+/** Logs in to the user's running MySQL or MariaDB server, with TLS and the usual password plugins. */
 import { publicEncrypt } from "node:crypto";
-import { packetsOf, queryOf } from "./client.ts";
-import { Fields, type Input, type Reading } from "../../../engine/wire/input.ts";
-import { cellOf, countOf, EOF, ERROR, OK, readPayload, USER_AT } from "./wire.ts";
+import type { Input, Reading } from "../../../engine/wire/input.ts";
 import type { Connection } from "../live/connection.ts";
-import { mysqlChallenge, mysqlToken, xor } from "../live/proofs.ts";
+import { mysqlToken, xor } from "../live/proofs.ts";
+import { loginHead, queryOf, readResult, type RowListener } from "./client.ts";
+import {
+  CAPABILITY,
+  ERROR,
+  errorOf,
+  HEADER_BYTES,
+  mysqlChallenge,
+  OK,
+  packetsOf,
+  readPayload,
+  sequenceOf,
+} from "./wire.ts";
 
 /** Runs a query. @param each if given, receives each row, and no rows are returned */
-export type Select = (sql: string, each?: (row: (Buffer | null)[]) => void) => Promise<string[][]>;
+export type Select = (sql: string, each?: RowListener) => Promise<string[][]>;
 
-/** The client capability flags: protocol 4.1, 4.1-style authentication and authentication plugins. */
-const CAPABILITIES = 0x8_8201;
-const [SSL, UTF8MB4, MORE_DATA] = [0x800, 45, 1];
+const MORE_DATA = 1;
 const CACHING_SHA2 = { needsPassword: 4, sendKey: 2 };
 const [NATIVE, SHA2] = ["mysql_native_password", "caching_sha2_password"];
 const LOCK_WAIT_TIMEOUT = 1205;
@@ -19,30 +27,16 @@ const LOCK_WAIT_TIMEOUT = 1205;
 function* readChecked(input: Input): Reading<Buffer> {
   const payload = yield* readPayload(input);
   if (payload[0] !== ERROR) return payload;
-  const advice =
-    payload.readUInt16LE(1) === LOCK_WAIT_TIMEOUT ? ": end the session that has locked a table" : "";
-  throw new Error(`${payload.toString("utf8", 3).replace(/^#.{5}/, "")}${advice}`);
-}
-
-function* readRows(input: Input, each: (row: (Buffer | null)[]) => void): Reading {
-  const head = yield* readChecked(input);
-  if (head[0] === OK) return;
-  const length = countOf(new Fields(head));
-  for (let index = 0; index <= length; index++) yield* readChecked(input);
-  for (;;) {
-    const payload = yield* readChecked(input);
-    if (payload[0] === EOF && payload.length < 9) return;
-    const fields = new Fields(payload);
-    each(Array.from({ length }, () => cellOf(fields)));
-  }
+  const { code, text } = errorOf(payload);
+  throw new Error(code === LOCK_WAIT_TIMEOUT ? `${text}: end the session that has locked a table` : text);
 }
 
 export async function connectMysql(connection: Connection): Promise<Select> {
   await logIn(connection);
   return async (sql, each) => {
     const rows: string[][] = [];
-    const keep = (row: (Buffer | null)[]): void => void rows.push(row.map((cell) => cell?.toString() ?? ""));
-    await connection.ask(queryOf(sql), (input) => readRows(input, each ?? keep));
+    const keep: RowListener = (row) => rows.push(row.map((cell) => cell?.toString() ?? ""));
+    await connection.ask(queryOf(sql), (input) => readResult(() => readChecked(input), each ?? keep));
     return rows;
   };
 }
@@ -53,7 +47,7 @@ async function logIn(connection: Connection): Promise<void> {
   if (plugin !== SHA2) plugin = NATIVE;
   let sequence = 1;
   function* readNext(input: Input): Reading<Buffer> {
-    sequence = ((yield* input.peek(4))[3] as number) + 1;
+    sequence = sequenceOf(yield* input.peek(HEADER_BYTES)) + 1;
     return yield* readChecked(input);
   }
   const ask = (payload: Buffer): Promise<Buffer> => connection.ask(packetsOf(payload, sequence), readNext);
@@ -65,9 +59,7 @@ async function logIn(connection: Connection): Promise<void> {
       ? Buffer.alloc(0)
       : mysqlToken(plugin === SHA2 ? "sha256" : "sha1", password, nonce);
   }
-  const head = Buffer.alloc(USER_AT);
-  head.writeUInt32LE(CAPABILITIES | (isTls ? SSL : 0));
-  head[8] = UTF8MB4;
+  const head = loginHead(CAPABILITY.longPassword | (isTls ? CAPABILITY.tls : 0));
   if (isTls) {
     connection.send(packetsOf(head, sequence++));
     await connection.secure();

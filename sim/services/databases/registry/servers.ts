@@ -1,0 +1,15 @@
+/** How each database's installed server runs, given the machine file, the machine's settings and its name. */
+import type { InstalledServer } from "../../backends/installed/installed-server.ts";
+import type { DatabaseKind } from "../../backends/needs.ts";
+import { mongodbServer } from "../mongodb/installed.ts";
+import { mysqlServer } from "../mysql/installed.ts";
+import { postgresServer } from "../postgres/installed.ts";
+import { redisServer } from "../redis/installed.ts";
+
+export const SERVERS: Record<DatabaseKind, (file: string, settings: never, host: string) => InstalledServer> =
+  {
+    postgres: postgresServer,
+    mysql: mysqlServer,
+    mongodb: mongodbServer,
+    redis: redisServer,
+  };
