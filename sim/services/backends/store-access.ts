@@ -1,7 +1,7 @@
 /** Interfaces through which the simulator accesses a backend's data during a run. See `effects/`. */
 import type { HttpCall } from "./http/http-settings.ts";
 import type { RecordedProvider } from "./http/recorded-provider.ts";
-import type { Connection } from "./installed/connection.ts";
+import type { ServerConnection } from "./installed/connection.ts";
 import type { DatabaseKind } from "./needs.ts";
 
 /** The store is down, starting or locked. A later attempt may succeed. */
@@ -36,7 +36,7 @@ export interface ServerAccess extends ClientHook {
    * @param work uses the connection; `isNew` is true if it was just opened. If `work` throws, the connection is closed.
    * @throws UnavailableError
    */
-  use<T>(work: (ask: Connection["ask"], isNew: boolean) => T): T;
+  use<T>(work: (ask: ServerConnection["ask"], isNew: boolean) => T): T;
   /** Closes the connection. The next `use` opens a new one. */
   close?(): void;
 }

@@ -8,7 +8,7 @@ import type { BackendError, Outgoing, StepListener } from "../../engine/world/mo
 import {
   type Conversation,
   type Decoder,
-  type Exchange,
+  type PendingCall,
   type Request,
   type Side,
   type Substituter,
@@ -204,7 +204,7 @@ export class Connection implements Conversation {
     return calls;
   }
 
-  ask(request: Request): Exchange {
+  ask(request: Request): PendingCall {
     const call = this.begin("client", request);
     this.waiting.add(call);
     this.hasCalls ||= request.isHousekeeping !== true;
@@ -288,7 +288,7 @@ export class Connection implements Conversation {
     return call;
   }
 
-  private exchangeOf(call: LiveCall): Exchange {
+  private exchangeOf(call: LiveCall): PendingCall {
     return {
       extend: (request) => {
         call.request = request;

@@ -11,10 +11,10 @@ export function isLarge({ stored }: Pick<Rows, "stored">): boolean {
   return stored.some(({ length }) => (bytes += length) > LARGE_BYTES);
 }
 
-export function batchesOf<T>(keys: Iterable<T>): T[][] {
+export function batchesOf<T>(keys: Iterable<T>, size = KEYS_PER_QUERY): T[][] {
   const all = [...keys];
-  return Array.from({ length: Math.ceil(all.length / KEYS_PER_QUERY) }, (_, at) =>
-    all.slice(at * KEYS_PER_QUERY, (at + 1) * KEYS_PER_QUERY),
+  return Array.from({ length: Math.ceil(all.length / size) }, (_, at) =>
+    all.slice(at * size, (at + 1) * size),
   );
 }
 

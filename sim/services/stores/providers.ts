@@ -69,7 +69,7 @@ export function openObjects(access: ObjectAccess, version: () => number): Store 
   };
 }
 
-interface Request extends WatchedRequest {
+interface RouteRequest extends WatchedRequest {
   readonly route: string;
   /** The path, query and raw body, used to recognize a repeated request. */
   readonly identity: string;
@@ -87,7 +87,7 @@ const WHOLE = { depth: null, maxArrayLength: null, maxStringLength: null, custom
 
 export function openRoutes(access: RouteAccess): Store {
   const snapshot = new Snapshot();
-  const requests: Request[] = [];
+  const requests: RouteRequest[] = [];
   let answerCount = 0;
 
   function saveAll(): () => void {
@@ -109,7 +109,7 @@ export function openRoutes(access: RouteAccess): Store {
     // Serialize the body now, because the route may modify it.
     const stored = JSON.stringify({ path: url, body: body as unknown });
     const before = state === undefined ? null : inspect(state, WHOLE);
-    const request: Request = {
+    const request: RouteRequest = {
       route,
       identity,
       idempotencyKey,
@@ -152,7 +152,7 @@ export function openRoutes(access: RouteAccess): Store {
     undo(changes) {
       const firsts = changes.flatMap(({ place, stored, count }) => {
         const same = requests.filter((request) => request.route === place && request.stored === stored);
-        return count > 0 ? requests.indexOf(same.at(-count) as Request) : [];
+        return count > 0 ? requests.indexOf(same.at(-count) as RouteRequest) : [];
       });
       const first = Math.min(...firsts.filter((index) => index >= 0));
       requests[first]?.restoreState();

@@ -1,9 +1,9 @@
 /** The interface that `watch-effects.ts` uses for each kind of data store, and helpers that the implementations share. */
-import { createHash } from "node:crypto";
 import { isUtf8 } from "node:buffer";
+import { createHash } from "node:crypto";
 import type { Data } from "../../engine/contract/history.ts";
-import { numberIfExact } from "./numbers.ts";
 import type { Effect } from "./effect.ts";
+import { numberIfExact } from "./numbers.ts";
 import { type StateKind, surplus, type Tables } from "./stored-state.ts";
 
 export type Description = Omit<Effect, "machine" | "count">;
@@ -95,9 +95,13 @@ export class Snapshot {
       },
       contents: () => {
         update();
-        return [...this.places.values()].flatMap(({ stored, describe }) => stored.map(describe));
+        return this.contents();
       },
     };
+  }
+
+  contents(): Description[] {
+    return [...this.places.values()].flatMap(({ stored, describe }) => stored.map(describe));
   }
 
   private compare(place: string, before: Rows | undefined, rows: Rows | null): void {

@@ -32,7 +32,7 @@ export interface Request extends CallMessage {
 }
 
 /** A call in progress. When the decoder reports a message, the current position of its `Input` is taken as the message's end. */
-export interface Exchange {
+export interface PendingCall {
   /** Reports that more of the request was written. */
   extend(request: Request): void;
   /** @param isPartial true if more of the response will follow */
@@ -69,7 +69,7 @@ export interface Conversation extends Readonly<Record<Side, Input>> {
   /** A decoder that unmasks or decompresses messages adds them here, so that they can be selected by their content. */
   payloads?: Buffer[];
   /** Reports that the client has written a request, or at least its head. */
-  ask(request: Request): Exchange;
+  ask(request: Request): PendingCall;
   /** Reports that one side has written a message that needs no response. */
   oneWay(from: Side, message: Request): void;
 }
@@ -90,12 +90,7 @@ export const success = (status: string, summary = status): CallAnswer => ({
   isError: false,
 });
 
-export const withBody = (status: string, body: string): CallAnswer => ({
-  status,
-  summary: body,
-  isError: false,
-  body,
-});
+export const withBody = (status: string, body: string): CallAnswer => ({ ...success(status, body), body });
 
 export const failure = (status: string, text: string): CallAnswer => ({
   status,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
-import { Rows } from "../../../sim/services/databases/sql/describe-sql.ts";
+import { ResultRows } from "../../../sim/services/databases/sql/describe-sql.ts";
 import { createChangeLog } from "../../../sim/services/effects/change-log.ts";
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../../sim/services/effects/has-effect.ts";
 import type { ProgramInstance } from "../../../sim/services/nodejs/program-instance.ts";
@@ -11,7 +11,13 @@ function changesOf(kind: string, summary = "UPDATE 1", protocol = "postgres"): S
   const calls: unknown[] = [];
   const changes = createChangeLog(new Map([["api", program]]), () => calls as LiveCall[])();
   const request = { protocol, kind, access: { reads: [], writes: [kind.split(" ")[1]] } };
-  calls.push({ from: "api", to: "db", request, answer: new Rows().answer("OK", summary), transaction: null });
+  calls.push({
+    from: "api",
+    to: "db",
+    request,
+    answer: new ResultRows().answer("OK", summary),
+    transaction: null,
+  });
   return changes();
 }
 

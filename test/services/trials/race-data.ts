@@ -3,7 +3,7 @@ import type { CallProtocol } from "../../../sim/engine/contract/call.ts";
 import type { Data } from "../../../sim/engine/contract/history.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
-import { Rows, sqlRequest } from "../../../sim/services/databases/sql/describe-sql.ts";
+import { ResultRows, sqlRequest } from "../../../sim/services/databases/sql/describe-sql.ts";
 import type { Effect } from "../../../sim/services/stores/effect.ts";
 import type { TrialResponse, Observation } from "../../../sim/services/trials/observation.ts";
 
@@ -66,7 +66,7 @@ export function call(
     transaction: null,
     origin: { operation: activity, parent: null, stack, order: at.order, isInLibrary: false },
     request: { protocol, kind, summary: kind, access: { reads, writes }, action: actionOf(kind) },
-    answer: { ...new Rows().answer(status, body), isError: status !== "OK", summary: body, body },
+    answer: { ...new ResultRows().answer(status, body), isError: status !== "OK", summary: body, body },
     sentAt: at,
     receivedAt: at,
     answeredAt: at,

@@ -69,14 +69,14 @@ export function serve(settings: HttpSettings, serving: HttpServing): void {
     const { method = "GET", url = "/" } = request;
     // Prefix the origin, or a path that starts with `//` would be parsed as a host name.
     const { pathname, searchParams } = new URL(url.replace(/^\//, "http://localhost/"), "http://localhost");
-    const own = known.some((route) => route.method === method && route.pattern.test(pathname));
+    const hasRoute = (wanted: string): boolean =>
+      known.some((each) => each.method === wanted && each.pattern.test(pathname));
     // A HEAD request can use the GET route, because Node.js omits the response body.
-    const answering = method === "HEAD" && !own ? "GET" : method;
+    const answering = method === "HEAD" && !hasRoute(method) ? "GET" : method;
     const route = `${answering} ${pathname.replaceAll(/[^/]+/g, (part) => (/^v\d+$|^[a-z_.-]+$/i.test(part) ? part : ":id"))}`;
     const rest = other === undefined ? [] : [{ method: answering, pattern: /^/, name: route, answer: other }];
     const headers = request.headers as HttpCall<unknown>["headers"];
-    const isOwn = known.some((each) => each.method === answering && each.pattern.test(pathname));
-    const read = recorded === undefined || isOwn ? undefined : await textOf(request);
+    const read = recorded === undefined || hasRoute(answering) ? undefined : await textOf(request);
     const asked = { method, path: pathname, searchParams, headers, text: read ?? "" };
     const played =
       read === undefined

@@ -1,5 +1,5 @@
 /** A connection from the simulator itself to an installed server. */
-export interface Connection {
+export interface ServerConnection {
   /**
    * @param isComplete advances the server's clock until this accepts the response. Do not use during a run.
    * @returns the bytes that the server sent before it became idle
@@ -10,7 +10,10 @@ export interface Connection {
   close(): void;
 }
 
-export function withConnection<T>(connection: Connection, work: (connection: Connection) => T): T {
+export function withConnection<T>(
+  connection: ServerConnection,
+  work: (connection: ServerConnection) => T,
+): T {
   try {
     return work(connection);
   } finally {

@@ -6,10 +6,10 @@
 import type * as dgram from "node:dgram";
 import type { ProgramInstance } from "../../nodejs/program-instance.ts";
 import type { BackendRun } from "../backend-machine.ts";
-import type { Gateway, Surroundings } from "./gateway.ts";
+import type { Gateway, NetworkAndClock } from "./gateway.ts";
 import type { Replication } from "./installed-server.ts";
 import type { ServerProcess } from "./server-process.ts";
-import type { Connection } from "./connection.ts";
+import type { ServerConnection } from "./connection.ts";
 
 const PORT = 694;
 /** The replica is promoted after missing this many heartbeats. */
@@ -24,7 +24,7 @@ export interface Pair {
 
 export interface Member {
   readonly instance: ProgramInstance;
-  readonly surroundings: Surroundings;
+  readonly surroundings: NetworkAndClock;
   readonly process: ServerProcess;
   readonly gateway: Gateway;
 }
@@ -39,7 +39,7 @@ export function watchPrimary(run: BackendRun, pair: Pair, replication: Replicati
   let isPrimary = pair.primary === self;
   let missed = 0;
 
-  function command<T>(work: (connection: Connection) => T): T | null {
+  function command<T>(work: (connection: ServerConnection) => T): T | null {
     gateway.step();
     if (process.exitCode !== null || !process.isReady) return null;
     const connection = process.connect();

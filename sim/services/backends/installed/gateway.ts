@@ -1,11 +1,11 @@
 /** Connects an installed server to a machine's network and clock. After each network or timer event, the server runs until idle. */
 import type * as net from "node:net";
 import type { SleepSchedule } from "./idle-sleep.ts";
-import type { Peer, ServerProcess } from "./server-process.ts";
+import type { ConnectionListener, ServerProcess } from "./server-process.ts";
 import type { Transcript } from "./transcript.ts";
 
 /** The network and clock of either a simulated machine or the real host. */
-export interface Surroundings {
+export interface NetworkAndClock {
   readonly net: Pick<typeof net, "createServer" | "connect">;
   now(): { readonly monoMs: number; readonly wallMs: number };
   /** Schedules work at a monotonic time. @returns a function that cancels the timer */
@@ -30,7 +30,7 @@ export class Gateway {
   /** Accepts client connections. Starts listening once the server is ready. */
   readonly listener: net.Server;
   private readonly process: ServerProcess;
-  private readonly surroundings: Surroundings;
+  private readonly surroundings: NetworkAndClock;
   private readonly options: GatewayOptions;
   private readonly startedMs: number;
   /** The server's monotonic clock minus the machine's. */
@@ -39,7 +39,7 @@ export class Gateway {
   private timer = { deadlineUs: Infinity, cancel() {} };
   private state: "starting" | "listening" | "closed" = "starting";
 
-  constructor(process: ServerProcess, surroundings: Surroundings, options: GatewayOptions) {
+  constructor(process: ServerProcess, surroundings: NetworkAndClock, options: GatewayOptions) {
     this.process = process;
     this.surroundings = surroundings;
     this.options = options;
@@ -146,7 +146,7 @@ export class Gateway {
     this.step();
   }
 
-  private dial(id: number, host: string, port: number): Peer {
+  private dial(id: number, host: string, port: number): ConnectionListener {
     const socket = this.surroundings.net.connect({ host, port, allowHalfOpen: true });
     this.forward(socket, id, (bytes) => this.process.send("data", id, bytes));
     return { data: (bytes) => this.write(socket, bytes), closed: () => socket.destroySoon() };

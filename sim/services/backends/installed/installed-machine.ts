@@ -17,7 +17,7 @@ import {
   writeServerFiles,
 } from "./data-folder.ts";
 import { type Pair, watchPrimary } from "./failover.ts";
-import { Gateway, type Surroundings } from "./gateway.ts";
+import { Gateway, type NetworkAndClock } from "./gateway.ts";
 import { IdleSleep, type SleepSchedule } from "./idle-sleep.ts";
 import type { InstalledServer } from "./installed-server.ts";
 import { createOwnConnection, type RunningServer } from "./own-connection.ts";
@@ -27,6 +27,7 @@ import { createSlowTicks } from "./slow-ticks.ts";
 import { findProgram, versionOf } from "./software.ts";
 import { serverProgram } from "./surroundings.ts";
 import { Transcript } from "./transcript.ts";
+import { withConnection } from "./connection.ts";
 
 /**
  * The seed of the server that is forked for each run. It differs from the seed that prepared the data files, or the server would
@@ -156,7 +157,7 @@ function createMachine(
       return { process, gateway };
     }
 
-    function begin(surroundings: Surroundings, instance: ProgramInstance): void {
+    function begin(surroundings: NetworkAndClock, instance: ProgramInstance): void {
       const { machine } = instance;
       const process = processes[machines.indexOf(machine.id)] as ServerProcess;
       const isRestart = disks.has(machine.id);
@@ -222,12 +223,7 @@ function createMachine(
         query(request) {
           if (!running.has(process)) throw new Error("it is down at the end of the run");
           process.runUntil("start", () => process.isReady);
-          const connection = process.connect();
-          try {
-            return server.query(connection, request);
-          } finally {
-            connection.close();
-          }
+          return withConnection(process.connect(), (connection) => server.query(connection, request));
         },
         save() {
           if (!running.has(process)) throw new BackendError(`${service} is down`);

@@ -1,6 +1,6 @@
 /** Describes how to run a database server that is installed on the host. Each database implements it in its `installed.ts`. */
 import type { ServerAccess } from "../store-access.ts";
-import type { Connection } from "./connection.ts";
+import type { ServerConnection } from "./connection.ts";
 import type { Software } from "./software.ts";
 import type { SettingsTarget } from "../settings/match-settings.ts";
 import type { DatabaseKind } from "../needs.ts";
@@ -34,11 +34,11 @@ export interface InstalledServer {
   /** Returns the input that `prepare` reads from files, as JSON data. @throws BackendError */
   readonly readSchema?: () => unknown;
   /** Loads the initial data. Runs once, before `setup`. @returns notes for the user */
-  prepare?(connect: () => Connection): Promise<readonly string[]>;
+  prepare?(connect: () => ServerConnection): Promise<readonly string[]>;
   /** Returns accessors that apply each copy's recorded server settings after `setup`. See `recorded-settings.ts`. */
-  settingsTargets?(connect: () => Connection): readonly SettingsTarget[];
+  settingsTargets?(connect: () => ServerConnection): readonly SettingsTarget[];
   /** Runs an invariant's query on a new connection. */
-  query(connection: Connection, request: never): unknown;
+  query(connection: ServerConnection, request: never): unknown;
   /** Rewrites the traffic of one client connection. If undefined, bytes pass through unchanged. */
   translate?(ends: ConnectionEnds): Translator;
   /**
@@ -71,7 +71,7 @@ export interface ConnectionEnds {
   readonly toClient: (bytes: Uint8Array) => void;
   readonly close: () => void;
   /** Opens another connection to the server. Only `Translator.fromClient` may call this. */
-  readonly connect: () => Connection;
+  readonly connect: () => ServerConnection;
   /** The time since the machine restarted, or null if it has never restarted. */
   readonly sinceRestartMs: number | null;
 }
@@ -85,6 +85,6 @@ export interface Translator {
 export interface Replication {
   readonly failoverMs: number;
   /** Makes the replica the primary. Returns false if it has no copy of the data yet. */
-  promote(connection: Connection): boolean;
-  demote(connection: Connection, primary: string): void;
+  promote(connection: ServerConnection): boolean;
+  demote(connection: ServerConnection, primary: string): void;
 }

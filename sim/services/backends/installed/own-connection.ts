@@ -2,7 +2,7 @@
 import { type ServerAccess, UnavailableError } from "../store-access.ts";
 import type { Gateway } from "./gateway.ts";
 import type { ServerProcess } from "./server-process.ts";
-import type { Connection } from "./connection.ts";
+import type { ServerConnection } from "./connection.ts";
 
 /** How far one query may advance the server's clock beyond its machine's, for example to reach a lock timeout. */
 const AHEAD_US_MAX = 200_000;
@@ -16,7 +16,7 @@ export interface RunningServer {
 export function createOwnConnection(
   running: () => RunningServer | undefined,
 ): Required<Pick<ServerAccess, "use" | "close">> {
-  let open: (RunningServer & { readonly connection: Connection }) | null = null;
+  let open: (RunningServer & { readonly connection: ServerConnection }) | null = null;
 
   function close(): void {
     // After a restart, the server may have reused this connection's id, so close it only if the server is the same.

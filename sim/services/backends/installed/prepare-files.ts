@@ -13,7 +13,7 @@ import { inputText, withInput } from "../../nodejs/workers/steps.ts";
 import { takeTurn } from "../../../engine/run/turn.ts";
 import { WALL_START_MS } from "../../../engine/world/clocks/machine-clock.ts";
 import { BackendError } from "../backend-error.ts";
-import { Gateway, type Surroundings } from "./gateway.ts";
+import { Gateway, type NetworkAndClock } from "./gateway.ts";
 import { lastLines, type ServerProcess } from "./server-process.ts";
 import { serverProgram, THIS_COMPUTER } from "./surroundings.ts";
 import { applyRecordedSettings, withVersions } from "./recorded-settings.ts";
@@ -161,7 +161,7 @@ async function runReal(
   noteUnknownInput();
   const problems: string[] = [];
   const beganMs = performance.now();
-  const surroundings: Surroundings = {
+  const surroundings: NetworkAndClock = {
     ...THIS_COMPUTER,
     now: (monoMs = performance.now()) => ({
       monoMs,
@@ -194,7 +194,8 @@ async function runReal(
     for (const stream of [child.stdout, child.stderr])
       stream.setEncoding("utf8").on("data", (text: string) => (output += text));
     const [code, signal] = (await once(child, "close")) as [number | null, string | null];
-    return problems[0] ?? (code === 0 ? null : child.killed ? NO_END : endText(code ?? signal, output));
+    if (problems[0] !== undefined || code === 0) return problems[0] ?? null;
+    return child.killed ? NO_END : endText(code ?? signal, output);
   } finally {
     gateway.close();
     gateway.listener.close();

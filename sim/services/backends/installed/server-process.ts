@@ -15,10 +15,10 @@ import { LIBRARY } from "./native-build.ts";
 import { noteServerInput } from "./server-inputs.ts";
 import { findProgram, versionOf } from "./software.ts";
 import { createStepMeter } from "./step-meter.ts";
-import type { Connection } from "./connection.ts";
+import type { ServerConnection } from "./connection.ts";
 
 /** The other end of one of the server's connections. */
-export interface Peer {
+export interface ConnectionListener {
   data(bytes: Buffer): void;
   closed(): void;
 }
@@ -46,7 +46,7 @@ export class ServerProcess {
   /** Incremented on any traffic over the server's connections, and when the server exits. */
   trafficCount = 0;
   /** Called when the server opens an outgoing connection. If null, the connection is rejected. */
-  onDial: ((id: number, host: string, port: number) => Peer) | null = null;
+  onDial: ((id: number, host: string, port: number) => ConnectionListener) | null = null;
   private wallUs = 0;
   private frozenAtUs = 0;
   private hasBeenReady = false;
@@ -54,7 +54,7 @@ export class ServerProcess {
   private connectionCount = 0;
   private readonly controller: Controller;
   private readonly paths: ServerPaths;
-  private readonly peers = new Map<number, Peer>();
+  private readonly peers = new Map<number, ConnectionListener>();
   private readonly readPaths = new Set<string>();
 
   /** @param data the data folder, by default a temporary one */
@@ -172,7 +172,7 @@ export class ServerProcess {
     }
   }
 
-  open(peer: Peer): number {
+  open(peer: ConnectionListener): number {
     const id = ++this.connectionCount;
     this.peers.set(id, peer);
     this.controller.send("open", id);
@@ -185,7 +185,7 @@ export class ServerProcess {
     this.controller.send(type, id, bytes);
   }
 
-  connect(): Connection {
+  connect(): ServerConnection {
     const received: Buffer[] = [];
     let isClosed = false;
     const id = this.open({ data: (bytes) => received.push(bytes), closed: () => (isClosed = true) });

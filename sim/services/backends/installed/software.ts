@@ -40,7 +40,8 @@ export const ADD_CONTAINER = "add --container to the command";
 /** The name of the operating system, if installed servers cannot run on it. */
 export function unsupportedSystem({ platform }: Computer): string | undefined {
   if (platform === "linux") return existsSync("/etc/alpine-release") ? "Alpine" : undefined;
-  return platform === "darwin" ? "macOS" : platform === "win32" ? "Windows" : platform;
+  if (platform === "darwin") return "macOS";
+  return platform === "win32" ? "Windows" : platform;
 }
 
 /** The folder where `init ci` jobs install the recorded version of a server. It takes precedence over other installations. */

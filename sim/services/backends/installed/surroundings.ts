@@ -2,12 +2,12 @@
 import net from "node:net";
 import type { Program } from "../../nodejs/program/program.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
-import type { Surroundings } from "./gateway.ts";
+import type { NetworkAndClock } from "./gateway.ts";
 import { simulatorFile } from "../../nodejs/host/paths.ts";
 
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
 
-export const THIS_COMPUTER: Surroundings = {
+export const THIS_COMPUTER: NetworkAndClock = {
   net,
   now: () => ({ monoMs: performance.now(), wallMs: Date.now() }),
   at(monoMs, work) {
@@ -18,14 +18,14 @@ export const THIS_COMPUTER: Surroundings = {
 
 /** Creates the program for a simulated machine that only hosts an installed server. */
 export function serverProgram(
-  begin: (surroundings: Surroundings, instance: ProgramInstance) => void,
+  begin: (surroundings: NetworkAndClock, instance: ProgramInstance) => void,
 ): Program {
   return {
     file: simulatorFile("dist/bundle/node.js"),
     start() {
       const instance = runningInstance() as ProgramInstance;
       const { timers } = instance.machine;
-      const surroundings: Surroundings = {
+      const surroundings: NetworkAndClock = {
         net: instance.builtIn("net") as typeof net,
         now: () => timers.now(),
         at(monoMs, work) {

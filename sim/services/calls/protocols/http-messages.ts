@@ -60,13 +60,7 @@ export function httpAnswer(message: HttpMessage, needsContent: boolean): CallAns
   const isError = Number(status) >= 400;
   if (!needsContent) return { status, isError, summary: status };
   const body = bodyText(message);
-  return {
-    status,
-    isError,
-    summary: `${status} ${body}`,
-    headers: message.headers,
-    body,
-  };
+  return { status, isError, summary: `${status} ${body}`, headers: message.headers, body };
 }
 
 const bodyText = (message: HttpMessage): string =>

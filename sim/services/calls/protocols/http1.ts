@@ -1,6 +1,6 @@
 /** Decodes HTTP/1.1. Node's own parser is avoided because it runs the program's `nextTick` callbacks, which would change the run. */
 import parsers from "http-parser-js";
-import type { Decoder, Exchange, Side } from "../../wire/decoder.ts";
+import type { Decoder, PendingCall, Side } from "../../wire/decoder.ts";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { httpAnswer, HttpMessage, httpRequest } from "./http-messages.ts";
 import { readWebSocket } from "./websocket.ts";
@@ -9,7 +9,7 @@ const { HTTPParser } = parsers;
 
 export const decodeHttp1: Decoder = (conversation) => {
   const { client, server, needsContent } = conversation;
-  const waiting: { readonly exchange: Exchange; readonly method: string }[] = [];
+  const waiting: { readonly exchange: PendingCall; readonly method: string }[] = [];
   let upgrade: string | null = null;
 
   function* upgraded(side: Side): Reading {
@@ -21,7 +21,7 @@ export const decodeHttp1: Decoder = (conversation) => {
   function* requests(): Reading {
     while (yield* client.hasMore()) {
       if (upgrade !== null) return yield* upgraded("client");
-      let exchange: Exchange | undefined;
+      let exchange: PendingCall | undefined;
       yield* readMessage(client, "request", (message) => {
         const request = httpRequest("http", message, needsContent);
         if (exchange !== undefined) return exchange.extend(request);

@@ -1,5 +1,5 @@
 /** HTTP/2 (RFC 9113). Each stream that the client opens is a call. */
-import type { Decoder, Exchange, Side } from "../../wire/decoder.ts";
+import type { Decoder, PendingCall, Side } from "../../wire/decoder.ts";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { grpcAnswer, grpcRequest, isGrpc } from "./grpc.ts";
 import { createHeaderDecoder } from "./hpack.ts";
@@ -17,7 +17,7 @@ interface Frame {
 }
 
 interface Stream extends Readonly<Record<Side, HttpMessage>> {
-  exchange?: Exchange;
+  exchange?: PendingCall;
 }
 
 export const decodeHttp2: Decoder = (conversation) => {
@@ -43,7 +43,7 @@ export const decodeHttp2: Decoder = (conversation) => {
     else exchanges.set(id, (stream.exchange = conversation.ask(request)));
   }
   /** The calls by stream id. They are kept after their stream ends, because a client may cancel while the response is in flight. */
-  const exchanges = new Map<number, Exchange>();
+  const exchanges = new Map<number, PendingCall>();
 
   function* read(side: Side): Reading {
     const input = conversation[side];
@@ -83,7 +83,8 @@ function unpadded({ flags, payload }: Frame): Buffer {
 
 /** Reads the compressed header block from a frame and its CONTINUATION frames. */
 function* readBlock(input: Input, first: Frame): Reading<Buffer> {
-  const skippedBytes = first.type === TYPE.pushPromise ? 4 : first.flags & FLAG.priority ? 5 : 0;
+  const priorityBytes = first.flags & FLAG.priority ? 5 : 0;
+  const skippedBytes = first.type === TYPE.pushPromise ? 4 : priorityBytes;
   const parts = [unpadded(first).subarray(skippedBytes)];
   for (let frame = first; (frame.flags & FLAG.endHeaders) === 0; parts.push(frame.payload))
     frame = yield* readFrame(input);

@@ -14,7 +14,7 @@ export interface Limits {
   readonly checkAnswer?: (bytes: number) => void;
 }
 
-export class Connection {
+export class LiveConnection {
   readonly peer: Peer;
   private readonly limits: Limits;
   private readonly input = new Input();

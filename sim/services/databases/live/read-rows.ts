@@ -1,5 +1,5 @@
 /** Reads all rows of the user's running database, before each request of a recorded test. */
-import { Connection } from "./connection.ts";
+import { LiveConnection } from "./connection.ts";
 import type { IsLeftOut } from "./source.ts";
 
 /** The rows of each table, or null for a table that has not changed since the last read. */
@@ -21,7 +21,7 @@ export async function readLater(
 
 /** Logs in, and returns a function that reads the changed tables. `marks` holds each table's fingerprint from the last read. */
 export type OpenRows = (
-  connection: Connection,
+  connection: LiveConnection,
   marks: Map<string, string>,
   isLeftOut: IsLeftOut,
 ) => Promise<() => Promise<Rows>>;

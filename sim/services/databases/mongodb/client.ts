@@ -1,7 +1,7 @@
 /** The MongoDB client. It runs commands on simulated servers, and `copy.ts` uses it to read the user's running server. */
 import { createRequire } from "node:module";
 import type * as Bson from "bson";
-import type { Connection } from "../../backends/installed/connection.ts";
+import type { ServerConnection } from "../../backends/installed/connection.ts";
 import { HEAD_BYTES, opMsg } from "./wire.ts";
 
 /** Loads `bson` lazily, since only systems with MongoDB need it. */
@@ -33,7 +33,7 @@ export const findNewest = (collection: string, projection: object, limit: number
 });
 
 export function askMongodb(
-  connection: Pick<Connection, "ask">,
+  connection: Pick<ServerConnection, "ask">,
   database: string,
   command: object,
   options?: Bson.DeserializeOptions,
@@ -42,7 +42,7 @@ export function askMongodb(
 }
 
 export function exchange(
-  connection: Pick<Connection, "ask">,
+  connection: Pick<ServerConnection, "ask">,
   request: Buffer,
   options?: Bson.DeserializeOptions,
 ): Bson.Document {
@@ -55,7 +55,7 @@ export function exchange(
 
 /** @param isRaw whether to return each document as raw BSON bytes */
 export function findAll(
-  connection: Pick<Connection, "ask">,
+  connection: Pick<ServerConnection, "ask">,
   database: string,
   collection: string,
   filter: object,

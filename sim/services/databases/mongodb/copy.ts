@@ -1,6 +1,6 @@
 /** Copies a MongoDB database as the commands that recreate it. Documents stay raw BSON, which preserves their types. */
 import type { Document } from "bson";
-import { type Connection, logInByScram } from "../live/connection.ts";
+import { type LiveConnection, logInByScram } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
 import { mongodbDigest } from "../live/proofs.ts";
 import type { OpenRows, Rows } from "../live/read-rows.ts";
@@ -18,7 +18,7 @@ const BATCH_COUNT = 10_000;
 /** Index options that the server adds when listing indexes, and that must not be passed back to `createIndexes`. */
 const DERIVED = new Set(["ns", "v", "background"]);
 
-async function connectMongodb(connection: Connection): Promise<{ run: Run; hello: Document }> {
+async function connectMongodb(connection: LiveConnection): Promise<{ run: Run; hello: Document }> {
   const { database = "test", isTls, user, authSource = "admin" } = connection.peer;
   const run: Run = async (command, isRaw = false) => {
     const answer = await connection.ask(requestOf(database, { ...command, ...ANY_MEMBER }), readMongodb);
@@ -35,7 +35,7 @@ async function connectMongodb(connection: Connection): Promise<{ run: Run; hello
   return { run, hello };
 }
 
-export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: LiveConnection, recorded: Peer): Promise<Source> {
   const { database = "test" } = connection.peer;
   const { run, hello } = await connectMongodb(connection);
   const collections = (await list(run, { listCollections: 1 })).filter(

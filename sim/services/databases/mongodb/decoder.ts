@@ -4,7 +4,7 @@ import type { CallAnswer, DatabaseAction } from "../../../engine/contract/call.t
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import {
   type Decoder,
-  type Exchange,
+  type PendingCall,
   failure,
   housekeeping,
   type Request,
@@ -45,7 +45,7 @@ interface Message {
 
 export const decodeMongodb: Decoder = (conversation) => {
   conversation.substituter = failMongodb;
-  const waiting = new Map<number, { readonly exchange: Exchange; readonly request: Request }>();
+  const waiting = new Map<number, { readonly exchange: PendingCall; readonly request: Request }>();
 
   function* commands(): Reading {
     for (;;) {

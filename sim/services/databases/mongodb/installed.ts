@@ -3,7 +3,7 @@ import type * as Bson from "bson";
 import { readAll } from "../../../engine/wire/input.ts";
 import { BackendError } from "../../backends/backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../backends/copies.ts";
-import { type Connection, withConnection } from "../../backends/installed/connection.ts";
+import { type ServerConnection, withConnection } from "../../backends/installed/connection.ts";
 import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import { acceptedSettings } from "../../backends/installed/recorded-settings.ts";
 import { NEEDS } from "../../backends/needs.ts";
@@ -97,7 +97,7 @@ export function mongodbServer(
 }
 
 /** Waits until the server is the primary. Each `hello` blocks until the replica set's topology changes. */
-function awaitPrimary(connection: Connection): void {
+function awaitPrimary(connection: ServerConnection): void {
   let hello = askMongodb(connection, "admin", { hello: 1 }, { promoteLongs: false });
   for (let count = 0; hello["isWritablePrimary"] !== true; count++) {
     if (count === 30) throw new BackendError("replicaSet: its member has not become the primary");
@@ -106,7 +106,7 @@ function awaitPrimary(connection: Connection): void {
   }
 }
 
-function loadCopy(connection: Connection, { name, body }: Copy): void {
+function loadCopy(connection: ServerConnection, { name, body }: Copy): void {
   for (const request of readAll(body, readMongodb)) {
     const reply = exchange(connection, request);
     const { errmsg, code } = reply["writeErrors"]?.[0] ?? reply;
@@ -122,7 +122,7 @@ function isHeartbeat(request: Buffer): boolean {
 }
 
 function queryMongodb(
-  connection: Connection,
+  connection: ServerConnection,
   request: { readonly collection: string; readonly filter: object },
 ): unknown {
   const { EJSON } = bson();

@@ -27,18 +27,14 @@ export async function mongodbProfile(run: Run): Promise<ServerProfile> {
   const { defaultReadConcern, defaultWriteConcern } = await run({ getDefaultRWConcern: 1 });
   const roles: Document[] = (await run({ connectionStatus: 1 }))["authInfo"]?.authenticatedUserRoles ?? [];
   const hasAll = roles.length === 0 || roles.some(({ role }) => role === "root");
+  const unsharded = hosts === undefined ? "standalone" : `a replica set of ${hosts.length}`;
   return {
     product: "MongoDB",
     version: versionIn((await run({ buildInfo: 1 }))["version"]),
     settings: settingsOf(MONGODB_RULES, rows),
     changed: Object.keys(parsed?.setParameter ?? {}),
     traits: {
-      topology:
-        msg === "isdbgrid"
-          ? "sharded"
-          : hosts === undefined
-            ? "standalone"
-            : `a replica set of ${hosts.length}`,
+      topology: msg === "isdbgrid" ? "sharded" : unsharded,
       privileges: hasAll ? "all" : roles.map(({ role, db }) => `${role} on ${db}`).join("; "),
       ...(parsed && {
         "server-side JavaScript": parsed.security?.javascriptEnabled === false ? "off" : "on",

@@ -2,7 +2,7 @@
  * The MySQL client. It runs scripts on simulated servers, and `live-login.ts` uses it to read the user's running server.
  */
 import { Fields, inputOf, readAll, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
-import type { Connection } from "../../backends/installed/connection.ts";
+import type { ServerConnection } from "../../backends/installed/connection.ts";
 import {
   CAPABILITY,
   cellOf,
@@ -59,7 +59,7 @@ const isEof = (payload: Buffer): boolean => payload[0] === EOF && payload.length
  * @returns the first error
  */
 export function runScripts(
-  connection: Connection,
+  connection: ServerConnection,
   scripts: readonly string[],
   mayWait: boolean,
 ): string | null {
@@ -70,7 +70,7 @@ export function runScripts(
 }
 
 /** Logs in as root. @returns the error message, or null on success */
-export function logIn(connection: Pick<Connection, "ask">, mayWait: boolean): string | null {
+export function logIn(connection: Pick<ServerConnection, "ask">, mayWait: boolean): string | null {
   const isOver = (bytes: Buffer): boolean => !mayWait || bytes.length > 0;
   const greeting = connection.ask("", isOver);
   const plugin = greeting.subarray(greeting.lastIndexOf(0, -2) + 1);
@@ -79,7 +79,7 @@ export function logIn(connection: Pick<Connection, "ask">, mayWait: boolean): st
 }
 
 export function runScript(
-  connection: Pick<Connection, "ask">,
+  connection: Pick<ServerConnection, "ask">,
   script: string,
   mayWait: boolean,
 ): { readonly answer: Buffer; readonly error: string | null } {

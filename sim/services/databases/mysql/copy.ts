@@ -1,7 +1,7 @@
 /** Copies a MySQL or MariaDB database as SQL. The schema comes from `SHOW CREATE`. */
 import { isUtf8 } from "node:buffer";
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import type { Connection } from "../live/connection.ts";
+import type { LiveConnection } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
 import type { OpenRows, Rows } from "../live/read-rows.ts";
 import { forLogin, type Source } from "../live/source.ts";
@@ -48,7 +48,7 @@ const portable = (modes: string): string =>
 /** Removes DEFINER clauses, because the simulated server does not have the recorded users. */
 const withoutDefiner = (sql: string): string => sql.replace(/ DEFINER=([`"]).*?\1(?:@\1.*?\1)?(?= )/, "");
 
-export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: LiveConnection, recorded: Peer): Promise<Source> {
   const { database } = connection.peer;
   if (database === undefined) throw new Error("its URL names no database");
   const select = await connectMysql(connection);

@@ -4,7 +4,7 @@ import { Fields, type Reading } from "../../../engine/wire/input.ts";
 import {
   type Conversation,
   type Decoder,
-  type Exchange,
+  type PendingCall,
   failure,
   housekeeping,
   lastMessageAt,
@@ -12,7 +12,7 @@ import {
   type Substituter,
   success,
 } from "../../wire/decoder.ts";
-import { Rows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
+import { ResultRows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
 import { binaryRow, binaryValue, hasBit, textRow, type ValueType } from "./binary-values.ts";
 import { queryOf } from "./client.ts";
 import {
@@ -81,7 +81,7 @@ function failureOf(payload: Buffer): CallAnswer {
 class Session {
   private readonly conversation: Conversation;
   private readonly waiting: {
-    readonly exchange: Exchange;
+    readonly exchange: PendingCall;
     readonly command: number;
     readonly statement: Statement;
   }[] = [];
@@ -237,7 +237,7 @@ class Session {
     first: Buffer,
     statement: Statement,
     rowOf: typeof textRow,
-    rows = new Rows(),
+    rows = new ResultRows(),
   ): Reading<CallAnswer> {
     let last = first;
     const hasRows = first[0] !== OK && first[0] !== ERROR;

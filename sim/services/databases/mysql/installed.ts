@@ -8,7 +8,7 @@ import { findMigrations } from "../sql/migration-folder.ts";
 import { DOWN } from "../sql/split-sql.ts";
 import { NEEDS } from "../../backends/needs.ts";
 import type { InstalledServer } from "../../backends/installed/installed-server.ts";
-import { type Connection, withConnection } from "../../backends/installed/connection.ts";
+import { type ServerConnection, withConnection } from "../../backends/installed/connection.ts";
 import { createDatabase, logIn, quoted, resultOf, runScript, runScripts } from "./client.ts";
 import { loadMysqlCopy } from "./load-copy.ts";
 import { translateLogin } from "./any-login.ts";
@@ -125,7 +125,7 @@ export function mysqlServer(
   };
 }
 
-function rowsOrNone(connection: Connection, sql: string): string[][] {
+function rowsOrNone(connection: ServerConnection, sql: string): string[][] {
   logIn(connection, true);
   const { answer, error } = runScript(connection, sql, true);
   const rows = error === null ? (resultOf(answer)?.rows ?? []) : [];
@@ -182,7 +182,7 @@ function splitAtDelimiters(sql: string): string[] {
     .filter((script) => script.trim() !== "");
 }
 
-function queryMysql(connection: Connection, database: string, sql: string): object[] {
+function queryMysql(connection: ServerConnection, database: string, sql: string): object[] {
   const refusal = logIn(connection, true) ?? runScript(connection, `use ${quoted(database)}`, true).error;
   if (refusal !== null) throw new Error(refusal);
   const { answer, error } = runScript(connection, sql, true);

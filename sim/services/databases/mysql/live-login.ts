@@ -1,7 +1,7 @@
 /** Logs in to the user's running MySQL or MariaDB server, with TLS and the usual password plugins. */
 import { publicEncrypt } from "node:crypto";
 import type { Input, Reading } from "../../../engine/wire/input.ts";
-import type { Connection } from "../live/connection.ts";
+import type { LiveConnection } from "../live/connection.ts";
 import { mysqlToken, xor } from "../live/proofs.ts";
 import { loginHead, queryOf, readResult, type RowListener } from "./client.ts";
 import {
@@ -31,7 +31,7 @@ function* readChecked(input: Input): Reading<Buffer> {
   throw new Error(code === LOCK_WAIT_TIMEOUT ? `${text}: end the session that has locked a table` : text);
 }
 
-export async function connectMysql(connection: Connection): Promise<Select> {
+export async function connectMysql(connection: LiveConnection): Promise<Select> {
   await logIn(connection);
   return async (sql, each) => {
     const rows: string[][] = [];
@@ -41,7 +41,7 @@ export async function connectMysql(connection: Connection): Promise<Select> {
   };
 }
 
-async function logIn(connection: Connection): Promise<void> {
+async function logIn(connection: LiveConnection): Promise<void> {
   const { isTls, path, user = "", password = "" } = connection.peer;
   let { plugin, nonce } = mysqlChallenge(await connection.read(readChecked));
   if (plugin !== SHA2) plugin = NATIVE;

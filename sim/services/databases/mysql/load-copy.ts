@@ -1,7 +1,7 @@
 /** Loads a recorded database copy into MariaDB or MySQL. The copy may come from either product. */
 import { BackendError } from "../../backends/backend-error.ts";
 import type { Copy } from "../../backends/copies.ts";
-import type { Connection } from "../../backends/installed/connection.ts";
+import type { ServerConnection } from "../../backends/installed/connection.ts";
 import { logIn, runScript } from "./client.ts";
 
 /** Separates the statements in a copy. A semicolon is not enough, because stored routines contain semicolons. */
@@ -11,7 +11,7 @@ const UNKNOWN_COLLATION = /^error 1273: .*'([a-z\d]+)_(\w+)'/;
 /** Matches the errors from creating a view before the table, view or function that it uses. */
 const TOO_EARLY = /^error (?:1146|1305|1356):/;
 
-export function loadMysqlCopy(connection: Connection, { name, body }: Copy): string[] {
+export function loadMysqlCopy(connection: ServerConnection, { name, body }: Copy): string[] {
   const collations = new Map<string, string>();
   function run(sql: string): string | null {
     const isRows = sql.startsWith("INSERT ");

@@ -1,6 +1,6 @@
 /** Copies a PostgreSQL database as an SQL dump. `pg_dump` writes the schema, and we stream the rows between its two sections. */
 import { isSensitive } from "../../backends/settings/profile.ts";
-import type { Connection } from "../live/connection.ts";
+import type { LiveConnection } from "../live/connection.ts";
 import { loginVariable, type Peer } from "../live/peer.ts";
 import { type OpenRows, readLater } from "../live/read-rows.ts";
 import type { Source, Target } from "../live/source.ts";
@@ -81,7 +81,7 @@ const PG_DUMP = [
   ),
 ];
 
-export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: LiveConnection, recorded: Peer): Promise<Source> {
   const client = await connectPostgres(connection);
   // All later settings end with this transaction, so none leak into a session that a pooler hands to other clients.
   await client.select(`begin isolation level repeatable read, read only; ${TIMEOUTS}; set search_path = ''`);

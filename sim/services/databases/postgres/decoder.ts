@@ -4,7 +4,7 @@ import { Fields, type Reading } from "../../../engine/wire/input.ts";
 import {
   type Conversation,
   type Decoder,
-  type Exchange,
+  type PendingCall,
   failure,
   housekeeping,
   lastMessageAt,
@@ -13,7 +13,7 @@ import {
   success,
 } from "../../wire/decoder.ts";
 import { bytesText } from "../../wire/values.ts";
-import { numberOrText, Rows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
+import { numberOrText, ResultRows, sqlRequest, type SqlValue } from "../sql/describe-sql.ts";
 import {
   type Column,
   columnsOf,
@@ -56,7 +56,7 @@ interface Statement {
 interface Expected {
   readonly type: "encryption" | "query" | "describe" | "execute" | "sync";
   readonly statement: Statement;
-  exchange?: Exchange;
+  exchange?: PendingCall;
 }
 
 const statementOf = (sql = ""): Statement => ({ sql, columns: [] });
@@ -118,7 +118,7 @@ function parameters(fields: Fields): SqlValue[] {
 
 function* readServer(conversation: Conversation, expected: Expected[]): Reading {
   const { server } = conversation;
-  let rows = new Rows();
+  let rows = new ResultRows();
   let result: CallAnswer | null = null;
 
   function answerFirst(answer: CallAnswer): void {
@@ -132,7 +132,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     if (tag === "DO" && result !== null) return;
     rows.followsChange = result !== null && result.noChange === undefined;
     result = rows.answer(tag.replaceAll(/ \d+/g, ""), tag.replace("INSERT 0", "INSERT"));
-    rows = new Rows();
+    rows = new ResultRows();
     if (expected[0]?.type === "execute" && expected[1]?.type !== "sync") answerFirst(result);
   }
 
@@ -142,7 +142,7 @@ function* readServer(conversation: Conversation, expected: Expected[]): Reading 
     // For a foreign key violation, only the detail field names the other table. Omit the key's value, which may be private.
     const [lack] = /is not present in table ".*"/.exec(detail) ?? [];
     if (lack !== undefined) answer = { ...answer, body: `The key ${lack}` };
-    rows = new Rows();
+    rows = new ResultRows();
     for (const each of expected) {
       each.exchange?.answer(answer);
       if (each.exchange !== undefined) answer = failure("skipped", "after an earlier error");

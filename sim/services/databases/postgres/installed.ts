@@ -3,7 +3,7 @@ import { realpathSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { BackendError } from "../../backends/backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../backends/copies.ts";
-import { type Connection, withConnection } from "../../backends/installed/connection.ts";
+import { type ServerConnection, withConnection } from "../../backends/installed/connection.ts";
 import type {
   ConnectionEnds,
   InstalledServer,
@@ -140,7 +140,7 @@ export function postgresServer(
   };
 }
 
-function select(connection: Connection, database: string, sql: string): string[][] {
+function select(connection: ServerConnection, database: string, sql: string): string[][] {
   connection.ask(startupOf(VERSION_3, { user: "postgres", database }), isAnswered);
   return textRowsOf(messagesOf(connection.ask(message("Q", sql), isAnswered)));
 }
@@ -161,7 +161,7 @@ function localeOptions(locale: string | undefined): string[] {
 
 /** @param first a statement that runs before the schema @returns notes for the user */
 async function apply(
-  connection: Connection,
+  connection: ServerConnection,
   database: string,
   schema: Schema,
   first?: string,

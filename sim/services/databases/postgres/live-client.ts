@@ -3,7 +3,7 @@ import { on } from "node:events";
 import { Worker } from "node:worker_threads";
 import { builtModule } from "../../../engine/files/package-files.ts";
 import { Input, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
-import { type Connection, logInByScram } from "../live/connection.ts";
+import { type LiveConnection, logInByScram } from "../live/connection.ts";
 import { postgresMd5 } from "../live/proofs.ts";
 import type { PgDumpJob, PgDumpMessage } from "./pg-dump-thread.ts";
 import {
@@ -53,7 +53,7 @@ function* readAnswer(input: Input, copied?: (row: Buffer) => void): Reading<Mess
   return answer;
 }
 
-export async function connectPostgres(connection: Connection): Promise<PostgresClient> {
+export async function connectPostgres(connection: LiveConnection): Promise<PostgresClient> {
   await logIn(connection);
   const greeting = Buffer.concat([
     message("R", AUTHENTICATION.ok),
@@ -106,7 +106,7 @@ export async function connectPostgres(connection: Connection): Promise<PostgresC
   };
 }
 
-async function logIn(connection: Connection): Promise<void> {
+async function logIn(connection: LiveConnection): Promise<void> {
   const { isTls, user = "postgres", database = user, password } = connection.peer;
   if (isTls) {
     const reply = await connection.ask(message("?", REQUEST.ssl).subarray(1), (input) => input.take(1));

@@ -8,7 +8,7 @@ import { type ServerAccess, UnavailableError } from "../../backends/store-access
 import { cachedResult } from "../../nodejs/files/cached-result.ts";
 import { type ProgramInstance, runningInstance } from "../../nodejs/program-instance.ts";
 import { quoted } from "../sql/quoting.ts";
-import { beginning, createDatabase, type Database } from "./pglite/database.ts";
+import { fixedEnvironment, createDatabase, type Database } from "./pglite/database.ts";
 import { findPGlite, versionOf } from "./pglite/pglite.ts";
 import type { Borrow, serve } from "./pglite/postgres-server.ts";
 import type { PostgresSetup } from "./pglite/run-setup.ts";
@@ -107,7 +107,7 @@ export async function loadPostgres(
         const wallMs = instance?.isOver === false ? instance.machine.timers.now().wallMs : null;
         function askAlone(messages: Uint8Array): Buffer {
           if (wallMs === null) throw new Error("it is down at the end of the run");
-          const surroundings = beginning(wallMs);
+          const surroundings = fixedEnvironment(wallMs);
           const exchange = (bytes: Uint8Array): Uint8Array => database.answer(bytes, surroundings);
           // Reset the session first, because all clients have shared it.
           exchange(Buffer.concat([...rollbackMessages(), message("Q", "discard all")]));

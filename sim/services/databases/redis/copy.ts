@@ -1,7 +1,8 @@
 /** Copies Redis as plain commands, since an older server cannot restore a newer one's dumps. Strings hold raw bytes, as Latin-1. */
 import type { Input, Reading } from "../../../engine/wire/input.ts";
 import { latin1Command, readResp, type RespValue } from "../../../engine/wire/resp.ts";
-import type { Connection } from "../live/connection.ts";
+import { batchesOf } from "../../stores/keyed-rows.ts";
+import type { LiveConnection } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
 import type { OpenRows, Rows } from "../live/read-rows.ts";
 import type { Source } from "../live/source.ts";
@@ -43,7 +44,7 @@ function checked<T>(reply: RespValue | Error | undefined): T {
   return reply as T;
 }
 
-async function connectRedis(connection: Connection): Promise<{ run: Run; refusal: unknown }> {
+async function connectRedis(connection: LiveConnection): Promise<{ run: Run; refusal: unknown }> {
   const { isTls, user, password } = connection.peer;
   const run: Run = (commands) =>
     connection.ask(Buffer.from(commands.map(latin1Command).join(""), "latin1"), (input) =>
@@ -57,7 +58,7 @@ async function connectRedis(connection: Connection): Promise<{ run: Run; refusal
   return { run, refusal };
 }
 
-export async function openSource(connection: Connection, recorded: Peer): Promise<Source> {
+export async function openSource(connection: LiveConnection, recorded: Peer): Promise<Source> {
   const { run, refusal } = await connectRedis(connection);
   const info = checked<string>((await run([["INFO"]]))[0]);
   if (info.includes("cluster_enabled:1"))
@@ -144,7 +145,8 @@ async function copyKeys(run: Run, all: readonly string[], write: (command: Comma
     write(["DEL", key]);
     if (type === "stream") for (const command of streamCommands(key, fieldsOf(items))) write(command);
     else
-      for (const part of partsOf(type === "zset" ? items.toReversed() : items)) write([name, key, ...part]);
+      for (const part of batchesOf(type === "zset" ? items.toReversed() : items, ITEMS_AT_ONCE))
+        write([name, key, ...part]);
     if (ttlMs >= 0) write(["PEXPIREAT", key, String(nowMs + ttlMs)]);
     if (type === "hash") hashes.push([key, items.filter((_, at) => at % 2 === 0)]);
   });
@@ -158,10 +160,6 @@ async function copyKeys(run: Run, all: readonly string[], write: (command: Comma
       if (ttlMs >= 0) write(["HPEXPIREAT", key, String(nowMs + ttlMs), "FIELDS", "1", field]);
     }),
   );
-}
-
-function* partsOf(items: readonly string[]): Generator<string[]> {
-  for (let at = 0; at < items.length; at += ITEMS_AT_ONCE) yield items.slice(at, at + ITEMS_AT_ONCE);
 }
 
 function fieldsOf(pairs: RespValue): Record<string, unknown> {

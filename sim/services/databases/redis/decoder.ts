@@ -7,7 +7,7 @@ import type { Reading } from "../../../engine/wire/input.ts";
 import { readResp, respCommand, type RespValue as Value } from "../../../engine/wire/resp.ts";
 import {
   type Decoder,
-  type Exchange,
+  type PendingCall,
   type Request,
   type Substituter,
   success,
@@ -34,8 +34,12 @@ export const decodeResp: Decoder = (conversation) => {
   const { client, server, secrets } = conversation;
   conversation.substituter = failRedis;
   /** The pending commands. `channels` counts outstanding replies, because Redis confirms a subscription once per channel. */
-  const waiting: { readonly exchange: Exchange; readonly name: string; args: string[]; channels: number }[] =
-    [];
+  const waiting: {
+    readonly exchange: PendingCall;
+    readonly name: string;
+    args: string[];
+    channels: number;
+  }[] = [];
 
   function* commands(): Reading {
     for (;;) {
@@ -137,8 +141,10 @@ function noteRead(command: string, args: readonly string[], reply: Value, secret
 function replyOf(type: string, value: Value, secrets: Secrets): CallAnswer {
   if (value === null) return success("nil");
   if (Array.isArray(value)) {
-    const hide = (each: Value, at: number, list: Value[]): Value =>
-      Array.isArray(each) ? each.map(hide) : isNamedSecret(list, at) ? secrets.add(String(each)) : each;
+    function hide(each: Value, at: number, list: Value[]): Value {
+      if (Array.isArray(each)) return each.map(hide);
+      return isNamedSecret(list, at) ? secrets.add(String(each)) : each;
+    }
     const body = JSON.stringify(value.map(hide));
     return withBody("array", body);
   }

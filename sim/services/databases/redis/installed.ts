@@ -6,7 +6,7 @@ import { BackendError } from "../../backends/backend-error.ts";
 import { copiesOnDemand, type Copy, idsOf } from "../../backends/copies.ts";
 import { NEEDS } from "../../backends/needs.ts";
 import type { InstalledServer, Replication } from "../../backends/installed/installed-server.ts";
-import { type Connection, withConnection } from "../../backends/installed/connection.ts";
+import { type ServerConnection, withConnection } from "../../backends/installed/connection.ts";
 import { hideComputer } from "./info.ts";
 import type { RedisSettings } from "./machine.ts";
 import { acceptedSettings } from "../../backends/installed/recorded-settings.ts";
@@ -46,7 +46,7 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     ...Object.keys(config),
     ...(persistence === undefined ? [] : Object.keys(PERSISTENCE.always)),
   ];
-  function query(connection: Connection, words: readonly unknown[]): unknown {
+  function query(connection: ServerConnection, words: readonly unknown[]): unknown {
     const password = passwordOf();
     if (password !== undefined) queryRedis(connection, ["AUTH", password]);
     return queryRedis(connection, words);
@@ -128,7 +128,11 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
 const loginOf = (password: string | undefined): string =>
   password === undefined ? "" : respCommand(["AUTH", password]);
 
-function loadCopy(connection: Connection, { name, body }: Copy, password: string | undefined): string[] {
+function loadCopy(
+  connection: ServerConnection,
+  { name, body }: Copy,
+  password: string | undefined,
+): string[] {
   const request = Buffer.concat([
     Buffer.from(loginOf(password)),
     body,
@@ -145,13 +149,13 @@ function loadCopy(connection: Connection, { name, body }: Copy, password: string
   return errors.length === 0 ? [] : [`${name}: fields of hashes do not expire, since that needs Redis 7.4`];
 }
 
-function queryRedis(connection: Connection, words: readonly unknown[]): unknown {
+function queryRedis(connection: ServerConnection, words: readonly unknown[]): unknown {
   const replyIn = (bytes: Buffer) => withoutWaiting(readResp(inputOf(bytes), { throwsErrors: true }));
   return replyIn(connection.ask(respCommand(words.map(String)), (bytes) => replyIn(bytes) !== undefined));
 }
 
 function replicationOf(failoverMs: number, passwordOf: () => string | undefined): Replication {
-  const ask = (connection: Connection, ...commands: string[]): string =>
+  const ask = (connection: ServerConnection, ...commands: string[]): string =>
     connection.ask(`${loginOf(passwordOf())}${commands.join("\r\n")}\r\n`).toString();
   return {
     failoverMs,

@@ -1,6 +1,6 @@
 /** Tracks data changes in Redis. With `CLIENT TRACKING`, the server reports which keys have changed, but not in which database. */
 import type { Data } from "../../../engine/contract/history.ts";
-import type { Connection } from "../../backends/installed/connection.ts";
+import type { ServerConnection } from "../../backends/installed/connection.ts";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { readAll } from "../../../engine/wire/input.ts";
 import { latin1Command, readResp, type RespValue } from "../../../engine/wire/resp.ts";
@@ -33,7 +33,7 @@ export function openRedis(access: ServerAccess): Store {
   /** Whether all keys must be reread, as after a flush or on a new connection. */
   let mustReadAll = true;
 
-  function exchange(ask: Connection["ask"], commands: readonly Command[]): RespValue[] {
+  function exchange(ask: ServerConnection["ask"], commands: readonly Command[]): RespValue[] {
     const request = bytesOf([...commands, ["ECHO", END]].map(latin1Command).join(""));
     const answer = ask(request, (bytes) => bytes.includes(END) || bytes[0] === "-".charCodeAt(0));
     const busy = /^-((?:LOADING|BUSY|READONLY|ERR max number) .*)/.exec(answer.toString("latin1", 0, 200));

@@ -1,6 +1,6 @@
 /** How `record` copies each database, and how the text in such a copy is found. */
 import type { DatabaseKind } from "../../backends/needs.ts";
-import type { Connection } from "../live/connection.ts";
+import type { LiveConnection } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
 import type { OpenRows } from "../live/read-rows.ts";
 import type { Source } from "../live/source.ts";
@@ -15,7 +15,7 @@ interface CopyFormat {
   readonly readTexts: (body: Buffer, sink: TextSink) => void;
   readonly load: () => Promise<{
     /** @param recorded the service's own login, which may differ from that of the connection */
-    readonly openSource: (connection: Connection, recorded: Peer) => Promise<Source>;
+    readonly openSource: (connection: LiveConnection, recorded: Peer) => Promise<Source>;
     readonly openRows: OpenRows;
   }>;
 }

@@ -158,7 +158,7 @@ function accessOf(tokens: readonly Token[]): CallAccess {
 
 const NO_ROWS_TAG = /^(?:(?:INSERT|UPDATE|DELETE|MERGE) 0|OK, 0 affected)$/;
 
-export class Rows {
+export class ResultRows {
   count = 0;
   /** True if an earlier statement of the same call may have changed something. */
   followsChange = false;

@@ -30,15 +30,12 @@ const TRIGGERS = `select name, sql from sqlite_master where type = 'trigger'
   and not exists (select 1 from pragma_table_list v where v.type = 'virtual' and instr(sql, v.name))`;
 const LOCKED = /\b(?:locked|busy|within a transaction)\b/;
 
-/** @param hook called when a program has opened a database */
-export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): Store {
+/** Runs work in a transaction with foreign keys off, so that nothing cascades. Returns false if the database does not exist. */
+type InTransaction = (path: string, work: (query: Query, connection: Connection) => void) => boolean;
+
+function transactionsOn(tree: ProgramDisk["tree"]): InTransaction {
   const opened = sqliteOn(tree);
-  const snapshot = new Snapshot();
-  const tables = new Map<string, Table>();
-  /** For each database path, the connection and data version of its last read. */
-  const versions = new Map<string, readonly [Connection | null, string]>();
   const connections = new Map<string, readonly [ProgramInstance, Connection]>();
-  const paths = (): string[] => [...opened.files.keys(), ...(opened.inMemory === null ? [] : [IN_MEMORY])];
 
   /** Returns a connection, or null if the database does not exist now. An in-memory database uses the program's own connection. */
   function connectionTo(path: string): Connection | null {
@@ -54,8 +51,7 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     return connection;
   }
 
-  /** Runs work in a transaction with foreign keys off, so that nothing cascades. Returns false if the database does not exist. */
-  function inTransaction(path: string, work: (query: Query, connection: Connection) => void): boolean {
+  return (path, work) => {
     try {
       const connection = connectionTo(path);
       if (connection === null) return false;
@@ -78,7 +74,18 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     } catch (error) {
       throw LOCKED.test((error as Error).message) ? new UnavailableError((error as Error).message) : error;
     }
-  }
+  };
+}
+
+/** @param hook called when a program has opened a database */
+export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): Store {
+  const opened = sqliteOn(tree);
+  const snapshot = new Snapshot();
+  const tables = new Map<string, Table>();
+  /** For each database path, the connection and data version of its last read. */
+  const versions = new Map<string, readonly [Connection | null, string]>();
+  const inTransaction = transactionsOn(tree);
+  const paths = (): string[] => [...opened.files.keys(), ...(opened.inMemory === null ? [] : [IN_MEMORY])];
 
   function read(path: string, into: (place: string, rows: Rows | null) => void): void {
     const gone = new Set([...tables].flatMap(([place, table]) => (table.path === path ? [place] : [])));
@@ -127,10 +134,13 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
   };
 
   return {
-    version: () => (opened.inMemory !== null ? NaN : opened.files.size === 0 ? 0 : version()),
+    version() {
+      if (opened.inMemory !== null) return NaN;
+      return opened.files.size === 0 ? 0 : version();
+    },
     contents() {
       for (const path of paths()) readFirst(path);
-      return [...snapshot.places.values()].flatMap((rows) => rows.stored.map((each) => rows.describe(each)));
+      return snapshot.contents();
     },
     take() {
       for (const path of paths()) {

@@ -2,7 +2,7 @@
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep the secrets of its store, and is no output.
 import { closeSync, openSync, rmSync, writeFileSync } from "node:fs";
 import { headLine } from "../../backends/copies.ts";
-import { Connection, type Limits } from "../../databases/live/connection.ts";
+import { LiveConnection, type Limits } from "../../databases/live/connection.ts";
 import { addressOf, isStore, loginVariable, type Peer, peerOfUrl } from "../../databases/live/peer.ts";
 import { leftOutBy, type Source, type TableSize } from "../../databases/live/source.ts";
 import type { DatabaseKind } from "../../backends/needs.ts";
@@ -86,7 +86,7 @@ async function withSource<T>(
   if (!isStore(peer)) throw new Error(`${titleOf(peer)} is no store`);
   const login = withGivenLogin(peer);
   const { openSource } = await COPIES[peer.protocol].load();
-  const connection = new Connection(login, limits);
+  const connection = new LiveConnection(login, limits);
   try {
     return await work(
       await openSource(connection, peer.hasUnknownPassword === true ? login : peer),

@@ -93,10 +93,7 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
     (socket: Socket, [chunk, encoding]: unknown[]) => {
       if (!(typeof chunk === "string" || chunk instanceof Uint8Array) || chunk.length === 0) return;
       // Copy the bytes, since drivers reuse their buffers.
-      const copy = (): Buffer =>
-        typeof chunk === "string"
-          ? Buffer.from(chunk, typeof encoding === "string" ? (encoding as BufferEncoding) : "utf8")
-          : Buffer.from(chunk);
+      const copy = (): Buffer => copyOf(chunk, encoding);
       const wasLoggedIn = stores.has(socket);
       decode(socket, side, copy);
       const peer = stores.get(socket);
@@ -141,13 +138,17 @@ export function watchConnections(note: (peer: Peer) => void, seeTraffic?: SeeTra
   syncBuiltinESMExports();
 }
 
+function copyOf(chunk: string | Uint8Array, encoding: unknown): Buffer {
+  if (typeof chunk !== "string") return Buffer.from(chunk);
+  return Buffer.from(chunk, typeof encoding === "string" ? (encoding as BufferEncoding) : "utf8");
+}
+
 /** @param args the arguments of `Socket.connect`, which `net.connect` passes as a single array */
 function addressIn(args: readonly unknown[]): Watched["address"] {
   const [first, second] = args.flat();
   const isPath = typeof first === "string" && Number.isNaN(Number(first));
-  const { host, port, path } = (
-    typeof first === "object" ? first : isPath ? { path: first } : { port: first, host: second }
-  ) as Record<string, unknown>;
+  const positional = isPath ? { path: first } : { port: first, host: second };
+  const { host, port, path } = (typeof first === "object" ? first : positional) as Record<string, unknown>;
   if (typeof path === "string" && path !== "") return { host: "localhost", port: 0, path: resolve(path) };
   return { host: typeof host === "string" && host !== "" ? host : "localhost", port: Number(port) };
 }

@@ -1,5 +1,5 @@
 /** Reads a database's changed tables before each test request, while the test waits. */
-import { Connection } from "../../databases/live/connection.ts";
+import { LiveConnection } from "../../databases/live/connection.ts";
 import { withGivenLogin } from "../stores/copy-store.ts";
 import type { Peer } from "../../databases/live/peer.ts";
 import type { IsLeftOut } from "../../databases/live/source.ts";
@@ -14,7 +14,7 @@ export class StoreReader {
   private readonly marks = new Map<string, string>();
   private readonly peer: Peer;
   private readonly isLeftOut: IsLeftOut;
-  private connection: Connection | undefined;
+  private connection: LiveConnection | undefined;
   private readRows: (() => Promise<Rows>) | undefined;
   private timer: NodeJS.Timeout | undefined;
 
@@ -27,7 +27,7 @@ export class StoreReader {
     const wasOpen = this.connection !== undefined;
     try {
       const { openRows } = await COPIES[this.peer.protocol as DatabaseKind].load();
-      this.connection ??= new Connection(withGivenLogin(this.peer), { signal });
+      this.connection ??= new LiveConnection(withGivenLogin(this.peer), { signal });
       const rows = await (this.readRows ??= await openRows(this.connection, this.marks, this.isLeftOut))();
       this.timer = setTimeout(() => this.close(), IDLE_MS);
       return rows;

@@ -6,11 +6,11 @@ import { WALL_START_MS } from "../../../../engine/world/clocks/machine-clock.ts"
 import { matchSettings } from "../../../backends/settings/match-settings.ts";
 import { type AppliedSchema, applySchema } from "../schema/apply-schema.ts";
 import type { Schema } from "../schema/read-schema.ts";
-import { type Exchange, Session } from "../schema/session.ts";
+import { type SendMessages, SchemaSession } from "../schema/session.ts";
 import { postgresTarget } from "../settings.ts";
 import { encoded, messagesOf, STARTUP } from "../wire.ts";
 import { createLibraries, offerExtensions } from "./extensions.ts";
-import { emptyFiles, loadPGlite, type Surroundings } from "./pglite.ts";
+import { emptyFiles, loadPGlite, type PgliteEnvironment } from "./pglite.ts";
 import { offerSleep, SESSION_FUNCTIONS } from "./session-functions.ts";
 import { takeSnapshot } from "./wasm-snapshot.ts";
 
@@ -20,7 +20,7 @@ export interface Database extends AppliedSchema {
   /** The ParameterStatus messages that each client receives when it connects. */
   readonly parameters: Uint8Array;
   /** Executes complete PostgreSQL protocol messages, and returns the response bytes. */
-  answer(messages: Uint8Array, surroundings: Surroundings): Uint8Array;
+  answer(messages: Uint8Array, surroundings: PgliteEnvironment): Uint8Array;
   /** Saves the database's current contents. No transaction may be open. */
   save(): Promise<SavedDatabase>;
 }
@@ -44,11 +44,11 @@ export async function createDatabase(
   startMs = WALL_START_MS,
 ): Promise<Database> {
   // Create the empty database at the default start time, because all simulated systems share its files.
-  let present = beginning(WALL_START_MS);
+  let present = fixedEnvironment(WALL_START_MS);
   const { PGlite, file } = loadPGlite(from, () => present, Math.min(startMs, WALL_START_MS));
   const isSaved = "files" in contents;
   const files = isSaved ? new Uint8Array(contents.files) : await emptyFiles(file, PGlite);
-  present = beginning(startMs);
+  present = fixedEnvironment(startMs);
   const libraries = createLibraries();
   const database = await PGlite.create({
     startParams: [...PGlite.defaultStartParams, ...START],
@@ -75,8 +75,8 @@ export async function createDatabase(
     notes,
     defaults,
     async save() {
-      present = beginning(startMs);
-      const latest = await new Session(exchange).defaults();
+      present = fixedEnvironment(startMs);
+      const latest = await new SchemaSession(exchange).defaults();
       await database.exec("checkpoint");
       const saved = await (await database.dumpDataDir("none")).arrayBuffer();
       return { notes, defaults: latest, files: new Uint8Array(saved) };
@@ -94,10 +94,10 @@ export async function createDatabase(
 }
 
 /** Applies the schema, and then the settings of the recorded server. */
-async function load(schema: Schema, exchange: Exchange): Promise<AppliedSchema> {
+async function load(schema: Schema, exchange: SendMessages): Promise<AppliedSchema> {
   const applied = await applySchema(schema, exchange, EXTENSION_ADVICE);
   if (schema.original === undefined) return applied;
-  const session = new Session(exchange);
+  const session = new SchemaSession(exchange);
   const select = (sql: string): Promise<string[][]> => session.reconnect().then(() => session.select(sql));
   // Skip the connection limits, because our protocol server counts connections itself.
   const overridden = ["max_connections", "superuser_reserved_connections"];
@@ -108,7 +108,7 @@ async function load(schema: Schema, exchange: Exchange): Promise<AppliedSchema> 
 }
 
 /** Returns a fixed clock and random sequence for use outside of runs, so that every process builds the same database. */
-export function beginning(nowMs: number): Surroundings {
+export function fixedEnvironment(nowMs: number): PgliteEnvironment {
   let state = 1;
   return {
     nowMs: () => nowMs,

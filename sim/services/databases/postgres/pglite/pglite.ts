@@ -10,7 +10,7 @@ import type { EmscriptenModule } from "./wasm-snapshot.ts";
 import { dirname, hostPath, join } from "../../../nodejs/host/paths.ts";
 
 /** The database's clock and source of randomness. */
-export interface Surroundings {
+export interface PgliteEnvironment {
   readonly nowMs: () => number;
   readonly random: () => number;
   /** Advances `nowMs`, for `pg_sleep`. */
@@ -48,7 +48,7 @@ export function versionOf(main: string): string {
 }
 
 /** @param from the file from which PGlite is resolved @param originMs the wall time at which PGlite's monotonic clock shows 0 */
-export function loadPGlite(from: string, present: () => Surroundings, originMs: number): LoadedPGlite {
+export function loadPGlite(from: string, present: () => PgliteEnvironment, originMs: number): LoadedPGlite {
   const main = findPGlite(from);
   const file = hostPath(main);
   const realRequire = createRequire(file);

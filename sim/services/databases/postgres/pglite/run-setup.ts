@@ -2,7 +2,7 @@ import { runSimulated, runSteps, type SetupStep } from "../../../backends/instal
 import type { Program } from "../../../nodejs/program/program.ts";
 import type { Hashed } from "../../../nodejs/work/hash-watch.ts";
 import { message, messagesOf, rollbackMessages } from "../wire.ts";
-import { beginning, type Database, type SavedDatabase } from "./database.ts";
+import { fixedEnvironment, type Database, type SavedDatabase } from "./database.ts";
 import type { serve } from "./postgres-server.ts";
 import { SWAP_LOCKS, USE_INSTALLED } from "./session-functions.ts";
 
@@ -19,7 +19,7 @@ export async function runSetup(
   { host, steps, startMs }: PostgresSetup,
 ): Promise<SavedDatabase & { readonly hashed: readonly Hashed[] }> {
   const send = (...messages: readonly Uint8Array[]): Uint8Array =>
-    database.answer(Buffer.concat(messages), beginning(startMs));
+    database.answer(Buffer.concat(messages), fixedEnvironment(startMs));
   function swapLocks(): void {
     const error = messagesOf(send(message("Q", SWAP_LOCKS))).find(({ type }) => type === "E");
     if (error !== undefined) throw new Error(`PGlite cannot swap its locks: ${error.body.toString()}`);

@@ -10,7 +10,7 @@ import { runStepOfCopy } from "./load-copy.ts";
 import { isAboutStorage, onOwnDatabase } from "./one-database.ts";
 import type { Schema } from "./read-schema.ts";
 import { CONNECT, type SchemaStep, type Script, toScript } from "./script.ts";
-import { AS_SUPERUSER, type Exchange, Session } from "./session.ts";
+import { AS_SUPERUSER, type SendMessages, SchemaSession } from "./session.ts";
 import { HOSTED_EXTENSION, SUPABASE_NOTE, SUPABASE_SCHEMAS, SUPABASE_SQL } from "./supabase.ts";
 
 export interface AppliedSchema {
@@ -32,7 +32,7 @@ const EXISTING_ROLE = /^role "(.+)" already exists$/s;
 const MISSING_EXTENSION = /^extension ".+" is not available$|^could not open extension control file/;
 
 interface Progress {
-  readonly session: Session;
+  readonly session: SchemaSession;
   readonly isSupabase: boolean;
   readonly notes: string[];
   /** The roles that we created because the schema uses them without creating them. */
@@ -45,11 +45,11 @@ interface Progress {
 
 export async function applySchema(
   { scripts, isSupabase, notes }: Schema,
-  exchange: Exchange,
+  exchange: SendMessages,
   extensionAdvice: string,
 ): Promise<AppliedSchema> {
   if (scripts.length === 0) return { notes, defaults: [] };
-  const session = new Session(exchange);
+  const session = new SchemaSession(exchange);
   const progress: Progress = {
     session,
     isSupabase,
@@ -176,7 +176,7 @@ function isHarmlessInDump({ words }: SchemaStep, { code, text }: SqlError): bool
 }
 
 /** Creates a missing role as the superuser, since the schema may have switched to a role that cannot create roles. */
-async function createRole(session: Session, name: string, { words }: SchemaStep): Promise<boolean> {
+async function createRole(session: SchemaSession, name: string, { words }: SchemaStep): Promise<boolean> {
   const [[user = "", current = ""] = []] = await session.select("select session_user, current_user");
   const role = quotedName(name);
   const create = [`create role ${role}`];
@@ -191,7 +191,7 @@ async function createRole(session: Session, name: string, { words }: SchemaStep)
 }
 
 /** @param step the statement to blame if the commit fails, for example on a deferred constraint */
-async function commit(session: Session, step: SchemaStep): Promise<void> {
+async function commit(session: SchemaSession, step: SchemaStep): Promise<void> {
   const error = session.isInTransaction ? await session.run("commit") : null;
   if (error !== null) throw failure(step, { ...error, text: `at the commit: ${error.text}` });
 }

@@ -4,7 +4,7 @@ import { quotedName } from "../../sql/quoting.ts";
 import type { SqlError } from "../wire.ts";
 import type { Schema } from "./read-schema.ts";
 import { type SchemaStep, toScript } from "./script.ts";
-import type { Session } from "./session.ts";
+import type { SchemaSession } from "./session.ts";
 
 const CODE = { foreignKey: "23503", existingObject: "42710", existingSchema: "42P06" };
 const MISSING_COLLATION = /^collation "pg_catalog\.(.+)" for encoding .* does not exist$/;
@@ -54,7 +54,7 @@ export function copiesForPglite(copies: readonly Copy[]): Copy[] {
 
 /** Runs one statement of a copy, working around known incompatibilities. @returns any error that could not be worked around */
 export async function runStepOfCopy(
-  session: Session,
+  session: SchemaSession,
   step: SchemaStep,
   notes: string[],
 ): Promise<SqlError | null> {

@@ -2,7 +2,7 @@
 import { errorIn, message, type Message, messagesOf, type SqlError, textRowsOf } from "../wire.ts";
 
 /** Sends PostgreSQL protocol messages, and returns the server's complete response. */
-export type Exchange = (messages: Buffer) => Uint8Array | Promise<Uint8Array>;
+export type SendMessages = (messages: Buffer) => Uint8Array | Promise<Uint8Array>;
 
 /** Selects the session defaults set by `ALTER DATABASE` and `ALTER ROLE`, with the most specific ones last. */
 const DEFAULTS = `select split_part(pair, '=', 1), substr(pair, strpos(pair, '=') + 1)
@@ -14,12 +14,12 @@ const DEFAULTS = `select split_part(pair, '=', 1), substr(pair, strpos(pair, '='
 export const AS_SUPERUSER = "set session authorization postgres";
 const SAVEPOINT = "cache_sim_statement";
 
-export class Session {
+export class SchemaSession {
   isInTransaction = false;
   private hasSavepoint = false;
-  private readonly exchange: Exchange;
+  private readonly exchange: SendMessages;
 
-  constructor(exchange: Exchange) {
+  constructor(exchange: SendMessages) {
     this.exchange = exchange;
   }
 
