@@ -1,5 +1,5 @@
 /** Reads all rows of the user's running database, before each request of a recorded test. */
-import { LiveConnection } from "./connection.ts";
+import type { LiveConnection } from "./connection.ts";
 import type { IsLeftOut } from "./source.ts";
 
 /** The rows of each table, or null for a table that has not changed since the last read. */

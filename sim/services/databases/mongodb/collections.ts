@@ -1,6 +1,6 @@
 /**
- * Keeps a snapshot of MongoDB's collections up to date. `dbHash` shows which small collections have changed, and those are reread. In large
- * collections, only the documents that `writes.ts` finds are reread.
+ * Keeps a snapshot of MongoDB's collections up to date. `dbHash` shows which small collections have changed, and those are reread.
+ * In large collections, only the documents that `writes.ts` finds are reread.
  */
 import type { Document } from "bson";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";

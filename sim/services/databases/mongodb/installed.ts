@@ -11,6 +11,7 @@ import { askMongodb, bson, exchange, findAll } from "./client.ts";
 import type { MongodbSettings } from "./machine.ts";
 import { MONGODB_RULES, mongodbAssignment, mongodbProfile } from "./settings.ts";
 import { COMMAND_NAME_AT, isOneOpMsg, readMongodb } from "./wire.ts";
+
 /** The commands with which drivers monitor a server. */
 const HEARTBEATS: ReadonlySet<string> = new Set(["hello", "isMaster", "ismaster"]);
 

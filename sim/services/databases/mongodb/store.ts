@@ -7,6 +7,7 @@ import { surplus } from "../../stores/stored-state.ts";
 import { ANY_MEMBER } from "./client.ts";
 import { documentOf, idOf, MongodbCollections, partsOf } from "./collections.ts";
 import { noWrites } from "./writes.ts";
+
 /** The collections that the server fills by itself. */
 const SYSTEM_COLLECTION =
   /^(?:[^.]+\.system\.(?!js$).+|local\.(?:startup_log|oplog\.rs|replset\..+)|config\.(?:transactions|image_collection|clusterParameters))$/;

@@ -7,6 +7,7 @@ import { Input, withoutWaiting } from "../../../engine/wire/input.ts";
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { ANY_MEMBER, askMongodb, bson, EXACT, findNewest } from "./client.ts";
 import { HEAD_BYTES, OP, opOf, parseMessage, readMongodb } from "./wire.ts";
+
 const MESSAGE_BYTES_MAX = 48_000_000;
 /** If a write's filter matches more documents than this, the whole collection is reread instead. */
 const MATCHES_MAX = 50_000;

@@ -1,6 +1,4 @@
-/**
- * The MySQL client. It runs scripts on simulated servers, and `live-login.ts` uses it to read the user's running server.
- */
+/** The MySQL client. It runs scripts on simulated servers, and `live-login.ts` uses it to read the user's running server. */
 import { Fields, inputOf, readAll, type Reading, withoutWaiting } from "../../../engine/wire/input.ts";
 import type { ServerConnection } from "../../backends/installed/connection.ts";
 import {
@@ -17,6 +15,7 @@ import {
   packetsOf,
   readPayload,
 } from "./wire.ts";
+
 const UTF8MB4 = 45;
 /** A marker that is selected after each script, to detect the end of the script's results. */
 const END = "cache-sim: end of script";

@@ -33,6 +33,7 @@ import {
   readPayload,
   sequenceOf,
 } from "./wire.ts";
+
 const OTHER_COMMANDS: Readonly<Record<number, string>> = {
   2: "use",
   14: "ping",

@@ -5,6 +5,7 @@ import { quoted } from "./client.ts";
 import { type Cells, cellsOf, deletion, insertion, placeOf, TABLE_TYPES } from "./rows.ts";
 import { OF_USERS, SQL_MODE, TABLES, watchTables } from "./tables.ts";
 import { OWN_TRIGGER } from "./writes.ts";
+
 const ALL_TABLES = `select table_schema, table_name, table_type from information_schema.tables
   where table_schema not in ('information_schema', 'performance_schema') and table_type not in ('VIEW', 'SEQUENCE') order by 1, 2`;
 /** The tables that MariaDB, MySQL and this module keep in the schemas `mysql` and `sys`. */

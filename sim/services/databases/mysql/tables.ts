@@ -1,6 +1,6 @@
 /**
- * Keeps a snapshot of a MariaDB or MySQL server's tables up to date. Hashes show which small tables have changed, and those are reread. In large tables,
- * only the rows that `writes.ts` finds are reread.
+ * Keeps a snapshot of a MariaDB or MySQL server's tables up to date. Hashes show which small tables have changed, and those are
+ * reread. In large tables, only the rows that `writes.ts` finds are reread.
  */
 import { type ServerAccess, UnavailableError } from "../../backends/store-access.ts";
 import { Snapshot } from "../../stores/store.ts";

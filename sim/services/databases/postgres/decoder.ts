@@ -26,6 +26,7 @@ import {
   type SqlError,
   valuesOf,
 } from "./wire.ts";
+
 /** The server message types that this decoder handles, by their type letter. */
 const SERVER_MESSAGES: Readonly<Record<string, string>> = {
   T: "rowDescription",
