@@ -1,4 +1,4 @@
-/** Database servers as a developer has them: real processes on the loopback, with passwords, TLS and Unix sockets. */
+/** Starts database servers as a developer would: real processes on loopback, with passwords, TLS and Unix sockets. */
 import { type ChildProcess, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { chmodSync, chownSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from "node:fs";
@@ -17,13 +17,16 @@ const FIRST_PORT = 25_000 + 20 * Number(process.env["VITEST_POOL_ID"] ?? 0);
 
 export interface RealStore {
   readonly port: number;
-  /** Redis has TLS on a port of its own. */
+  /** The port for TLS connections. Only Redis uses a separate port for them. */
   readonly tlsPort: number;
   readonly path: string;
   stop(): Promise<void>;
 }
 
-/** Below those that the system hands out, so that no client takes it before the server does. */
+/**
+ * Finds a free port at or above `from`. The search starts below the ephemeral range, so that no client takes the port before the
+ * server binds it.
+ */
 async function freePort(from: number): Promise<number> {
   const server = createServer().listen(from, "127.0.0.1");
   try {
@@ -35,7 +38,10 @@ async function freePort(from: number): Promise<number> {
   return from;
 }
 
-/** PostgreSQL has the user `postgres`, MariaDB `app`, and Redis its default one. MongoDB is a set `dev` that is not initiated. */
+/**
+ * Starts a server. PostgreSQL has the user `postgres`, MariaDB has `app`, and Redis has its default user. MongoDB starts as an
+ * uninitiated replica set named `dev`.
+ */
 export async function startStore(
   kind: DatabaseKind,
   { flags = [] as string[], locale = "--no-locale --locale-provider=icu --icu-locale=en-US" } = {},

@@ -260,7 +260,6 @@ export function machineTextOf(recording: Recording, inputs: MachineTextInputs): 
     ]);
   }
 
-  const outside = named.filter(({ entry }) => entry.startsWith(".") && !isInside(root, resolve(root, entry)));
   return {
     text: textOf(false),
     fixedText: textOf(true),
@@ -275,19 +274,26 @@ export function machineTextOf(recording: Recording, inputs: MachineTextInputs): 
       ...named.map(({ name, entry }) => `${name} (${entry})`),
       ...backends.map(({ name, call }) => (name === call ? name : `${name} (${call})`)),
     ],
-    notes: [
-      ...notes,
-      ...noteOf(
-        "check these host names before you commit the generated files, since they may contain a key or an account id",
-        [...new Set(backends.flatMap(({ ports }) => [...ports.keys()]))].filter(isRandom),
-      ),
-      ...noteOf(
-        "these paths are outside of this folder, so another checkout needs them at the same place",
-        outside.map(({ entry }) => entry),
-      ),
-      ...(named.some(({ entry }) => entry === "next")
-        ? ["the simulator runs the build of Next.js, so run next build first"]
-        : []),
-    ],
+    notes: [...notes, ...adviceOf(root, named, backends)],
   };
+}
+
+/** Lists what the user should check or do before committing and running the machine file. */
+function adviceOf(
+  root: string,
+  programs: readonly NamedProgram[],
+  backends: ReturnType<typeof backendsOf>,
+): string[] {
+  const entries = programs.map(({ entry }) => entry);
+  return [
+    ...noteOf(
+      "check these host names before you commit the generated files, since they may contain a key or an account id",
+      [...new Set(backends.flatMap(({ ports }) => [...ports.keys()]))].filter(isRandom),
+    ),
+    ...noteOf(
+      "these paths are outside of this folder, so another checkout needs them at the same place",
+      entries.filter((entry) => entry.startsWith(".") && !isInside(root, resolve(root, entry))),
+    ),
+    ...(entries.includes("next") ? ["the simulator runs the build of Next.js, so run next build first"] : []),
+  ];
 }
