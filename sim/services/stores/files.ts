@@ -69,10 +69,10 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
     if (!listed.has(path)) {
       const found = project.find(path);
       const below =
-        found?.isFolder === true
+        found?.kind === "folder"
           ? project.list(path).flatMap((name) => projectFilesAt(`${path}/${name}`))
           : [];
-      listed.set(path, found?.isFolder === false ? [path] : below);
+      listed.set(path, found?.kind === "file" ? [path] : below);
     }
     return listed.get(path) as readonly string[];
   }
@@ -89,7 +89,7 @@ export function openFiles({ tree, homes, version }: ProgramDisk): Store {
 
   /** @param file the stored file, null if it was deleted, or undefined to use the project's original */
   function rowsOf(path: string, file: StoredFile | null | undefined): Rows | null {
-    if (file === null || (file === undefined && project.find(path)?.isFolder !== false)) return null;
+    if (file === null || (file === undefined && project.find(path)?.kind !== "file")) return null;
     const name = path.startsWith(`${homes[1]}/`) ? relative(homes[1], path) : path;
     return {
       stored: [Buffer.from(file?.read(0, Infinity) ?? readProjectFile(path)).toString("latin1")],

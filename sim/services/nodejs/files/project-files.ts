@@ -92,7 +92,8 @@ export function readProjectFile(path: string): Buffer {
 }
 
 export interface ProjectEntry {
-  readonly isFolder: boolean;
+  /** "other" is a socket, pipe or device, whose content must not be read. */
+  readonly kind: "file" | "folder" | "other";
   readonly mode: number;
   readonly size: number;
 }
@@ -107,12 +108,12 @@ const STANDARD: ReadonlySet<string> = new Set(
 
 function entryAt(path: string): ProjectEntry | null {
   const found = statInput(path);
-  if (found === undefined) return STANDARD.has(path) ? { isFolder: true, mode: 0o777, size: 0 } : null;
-  const isFolder = found.isDirectory();
-  const usualMode = isFolder ? 0o755 : 0o644;
+  if (found === undefined) return STANDARD.has(path) ? { kind: "folder", mode: 0o777, size: 0 } : null;
+  const kind = found.isDirectory() ? "folder" : found.isFile() ? "file" : "other";
+  const usualMode = kind === "folder" ? 0o755 : 0o644;
   const mode = isWindows ? usualMode : found.mode & 0o777;
   const size = found.isFile() && isConvertedByGit(path) ? readProjectFile(path).length : found.size;
-  return { isFolder, mode, size };
+  return { kind, mode, size };
 }
 
 export interface ProjectFiles {
