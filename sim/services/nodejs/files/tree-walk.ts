@@ -76,7 +76,9 @@ export function createTreeWalk(instance: ProgramInstance): TreeWalk {
     const found = project.find(path);
     if (found === null) return null;
     const attributes = tree.attributes(found.mode, madeMs);
-    return found.isFolder ? new Folder(true, attributes) : new ProjectFile(path, found.size, attributes);
+    return found.kind === "folder"
+      ? new Folder(true, attributes)
+      : new ProjectFile(path, found.size, attributes);
   }
 
   function find(given: string): Place | FileProblem {
