@@ -141,20 +141,17 @@ describe("a clog (a link that holds messages back)", () => {
     });
     const { places } = occasion(1);
     const lasts = { min: 0, max: 1 };
+    const setting = { machines: MACHINES, places, catchUpMs: 0, clockSkewMs: 0 };
+    const both = { from: "n1", among: ["n2"], lasts };
+    const noLink = { from: "n1", to: "n1", lasts };
+    expect(clog.checkSpec?.(both, setting)).toHaveLength(1);
+    expect(clog.checkSpec?.(noLink, setting)).toHaveLength(1);
+    expect(clog.checkFault?.(clog.faultSchema.parse({ kind: "clog", startMs: 0, endMs: 1 }))).toHaveLength(1);
     expect(
-      clog.checkSpec(
-        { from: "n1", among: ["n2"], lasts },
-        { machines: MACHINES, places, catchUpMs: 0, clockSkewMs: 0 },
+      clog.checkFault?.(
+        clog.faultSchema.parse({ kind: "clog", startMs: 0, endMs: 1, machine: "n1", to: "n2" }),
       ),
     ).toHaveLength(1);
-    expect(
-      clog.checkSpec(
-        { from: "n1", to: "n1", lasts },
-        { machines: MACHINES, places, catchUpMs: 0, clockSkewMs: 0 },
-      ),
-    ).toHaveLength(1);
-    expect(clog.checkFault({ kind: "clog", startMs: 0, endMs: 1 })).toHaveLength(1);
-    expect(clog.checkFault({ kind: "clog", startMs: 0, endMs: 1, machine: "n1", to: "n2" })).toHaveLength(1);
   });
 });
 
@@ -162,7 +159,7 @@ describe("a swizzle-clog (staggered clogs of several machines)", () => {
   test("clogs some machines one after the other and opens them in another order", () => {
     const orders = new Set<string>();
     for (let seed = 0; seed < 50; seed++) {
-      const { clogs } = swizzleClog.draw({}, occasion(seed, 100, 1100));
+      const { clogs } = swizzleClog.faultSchema.parse(swizzleClog.draw({}, occasion(seed, 100, 1100)));
       expect(clogs.length).toBeGreaterThanOrEqual(2);
       expect(clogs.length).toBeLessThanOrEqual(4);
       const stepMs = 500 / clogs.length;
@@ -173,7 +170,11 @@ describe("a swizzle-clog (staggered clogs of several machines)", () => {
       orders.add(
         `${clogs.map(({ machine }) => machine).join()} ${opened.map(({ machine }) => machine).join()}`,
       );
-      expect(swizzleClog.checkFault({ kind: "swizzle-clog", startMs: 100, endMs: 1100, clogs })).toEqual([]);
+      expect(
+        swizzleClog.checkFault?.(
+          swizzleClog.faultSchema.parse({ kind: "swizzle-clog", startMs: 100, endMs: 1100, clogs }),
+        ),
+      ).toEqual([]);
     }
     expect(orders.size).toBeGreaterThan(25);
   });
@@ -211,7 +212,9 @@ describe("a swizzle-clog (staggered clogs of several machines)", () => {
   test("is invalid if a clog lies outside the fault's window or ends before it starts", () => {
     const fault = { kind: "swizzle-clog" as const, startMs: 100, endMs: 500 };
     const problem = (startMs: number, endMs: number) =>
-      swizzleClog.checkFault({ ...fault, clogs: [{ machine: "n1", startMs, endMs }] }).length;
+      swizzleClog.checkFault?.(
+        swizzleClog.faultSchema.parse({ ...fault, clogs: [{ machine: "n1", startMs, endMs }] }),
+      ).length;
     expect([problem(100, 500), problem(99, 500), problem(100, 501), problem(300, 200)]).toEqual([0, 1, 1, 1]);
   });
 });

@@ -6,7 +6,7 @@ import { cutsOf, partition } from "../../../sim/engine/world/faults/partition.ts
 import { createPlaces, type Zones } from "../../../sim/engine/world/network/places.ts";
 import { worldHarness } from "../../support/world-harness.ts";
 
-type Fault = ReturnType<typeof partition.draw>;
+type Fault = ReturnType<typeof partition.faultSchema.parse>;
 type Shape = Exclude<Fault["shape"], "sides">;
 
 function machinesOf(count: number): string[] {
@@ -23,20 +23,8 @@ function drawn(
   const draw = createDraw(seed);
   const machines = machinesOf(count);
   const places = createPlaces(machines, zones);
-  return partition.draw(
-    { shape: [shape] },
-    {
-      machines,
-      places,
-      targets,
-      draw,
-      startMs: 0,
-      endMs: 100,
-      crashpoints: [],
-      catchUpMs: 0,
-      clockSkewMs: 0,
-    },
-  );
+  const context = { machines, places, targets, draw, crashpoints: [], catchUpMs: 0, clockSkewMs: 0 };
+  return partition.draw({ shape: [shape] }, { ...context, startMs: 0, endMs: 100 }) as Fault;
 }
 
 /** Whom each machine reaches while the fault lasts, itself included. */
@@ -152,6 +140,6 @@ describe("a partition", () => {
     [{ shape: "halves", left: ["n1"], right: ["n2"], periodMs: 10 }, []],
   ])("%j has validation problems at %j", (fields, places) => {
     const fault = partition.faultSchema.parse({ kind: "partition", startMs: 0, endMs: 100, ...fields });
-    expect(partition.checkFault(fault).map(({ field }) => field)).toEqual(places);
+    expect(partition.checkFault?.(fault).map(({ field }) => field)).toEqual(places);
   });
 });

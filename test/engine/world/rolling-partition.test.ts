@@ -1,8 +1,5 @@
 import { expect, test } from "vitest";
-import {
-  type RollingPartition,
-  rollingPartition,
-} from "../../../sim/engine/world/faults/rolling-partition.ts";
+import { rollingPartition } from "../../../sim/engine/world/faults/rolling-partition.ts";
 import type { LinkCondition } from "../../../sim/engine/world/network/link-conditions.ts";
 import type { World } from "../../../sim/engine/world/world.ts";
 
@@ -29,10 +26,10 @@ test("a rolling partition isolates one machine at a time, in turn", () => {
     endMs: 550,
     machines: ["n2", "n3", "n1"],
     periodMs: 100,
-  } satisfies RollingPartition;
+  };
   rollingPartition.start(world, fault);
   const seen = [[100, cutOff()]];
-  for (const step of rollingPartition.steps(fault)) {
+  for (const step of rollingPartition.steps?.(fault) ?? []) {
     step.run(world);
     seen.push([step.atMs, cutOff()]);
   }

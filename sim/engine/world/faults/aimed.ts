@@ -2,7 +2,8 @@ import { z } from "zod";
 import type { Draw } from "../../kernel/draw.ts";
 import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
-import { type FaultKind, faultWindow, type FieldProblem, millis } from "./fault-kind.ts";
+import { type FieldProblem, millis } from "./fault-kind.ts";
+import { defineFault } from "./define-fault.ts";
 
 export const EFFECTS = [
   "lose",
@@ -32,7 +33,6 @@ const USUAL: FaultEffect[] = ["lose", "delay", "overlap", "crash", "power-cut", 
  * busiest recent sender.
  */
 const VICTIMS = ["self", "receiver", "replicas", "busiest"] as const;
-export type Victim = (typeof VICTIMS)[number];
 
 /** The effects that act on the message of the step, and so have no victim to choose. */
 export const ON_MESSAGE: readonly FaultEffect[] = [
@@ -71,43 +71,6 @@ const effect = z.enum(EFFECTS);
 const victim = z.enum(VICTIMS);
 const target = z.string().min(1).max(1000);
 
-const faultSchema = z.strictObject({
-  kind: z.literal("aimed"),
-  ...faultWindow,
-  effect,
-  /**
-   * The program step that triggers the fault. Either a kind of step, as reports name it, or one of the selectors `any`, `each`,
-   * `internal`, `rare`, `busiest`, `unusual`, `request` and `result`.
-   */
-  target,
-  /** The machine that the effect hits. Default: `self`. */
-  on: victim.optional(),
-  /** For `unusual`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
-  share: z.number().min(0).max(1).optional(),
-  /**
-   * A random number that selects the kind of step if `target` is `any`, `each` or `internal`. If `share` is set, it selects which
-   * of the matching steps are hit.
-   */
-  pick: z.int().min(0).optional(),
-  /** Which occurrence of the target the fault hits, counted from `startMs`. */
-  number: z.int().min(1),
-  /** If true, the fault also hits each later occurrence until `endMs`. */
-  persists: z.boolean().optional(),
-  /** How long the effect lasts, until `endMs` at most. */
-  lastsMs: millis,
-});
-
-export type AimedFault = z.infer<typeof faultSchema>;
-
-interface AimedSpec {
-  readonly effect: readonly FaultEffect[];
-  readonly target?: string | undefined;
-  readonly persists?: boolean | undefined;
-  readonly on?: readonly Victim[] | undefined;
-  readonly share?: Range | undefined;
-  readonly each?: Range | undefined;
-}
-
 /** Draws log-uniformly, so that every order of magnitude in the range is equally likely. */
 function logBetween(draw: Draw, label: string, { min, max }: Range): number {
   return (min + 1) * Math.exp(Math.log((max + 1) / (min + 1)) * draw.uniform(label)) - 1;
@@ -128,7 +91,8 @@ function misplacedFields(given: {
   return [];
 }
 
-export const aimed = {
+/** The target is known only when the step happens, so `sim/engine/run/aim` injects this fault. */
+export const aimed = defineFault({
   kind: "aimed",
   summary:
     "A fault hits one call, disk sync or log line of a Node.js program, or one message of a policy. Each kind of step that the run has shown is equally likely, however often it happens. Other systems do not notice it.",
@@ -165,8 +129,29 @@ export const aimed = {
         "How long the effect of each hit lasts; short times are drawn more often. Default: a part of `lasts`.",
       ),
   },
-  faultSchema,
-  machinesMin: 1,
+  fields: {
+    effect,
+    /**
+     * The program step that triggers the fault. Either a kind of step, as reports name it, or one of the selectors `any`, `each`,
+     * `internal`, `rare`, `busiest`, `unusual`, `request` and `result`.
+     */
+    target,
+    /** The machine that the effect hits. Default: `self`. */
+    on: victim.optional(),
+    /** For `unusual`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
+    share: z.number().min(0).max(1).optional(),
+    /**
+     * A random number that selects the kind of step if `target` is `any`, `each` or `internal`. If `share` is set, it selects which
+     * of the matching steps are hit.
+     */
+    pick: z.int().min(0).optional(),
+    /** Which occurrence of the target the fault hits, counted from `startMs`. */
+    number: z.int().min(1),
+    /** If true, the fault also hits each later occurrence until `endMs`. */
+    persists: z.boolean().optional(),
+    /** How long the effect lasts, until `endMs` at most. */
+    lastsMs: millis,
+  },
   impairsNetwork: true,
   needsPrograms: true,
   checkSpec: misplacedFields,
@@ -180,9 +165,6 @@ export const aimed = {
         : draw.pick("effect", spec.effect);
     const on = spec.on === undefined || ON_MESSAGE.includes(effect) ? "self" : draw.pick("on", spec.on);
     return {
-      kind: "aimed",
-      startMs,
-      endMs,
       effect,
       target,
       ...(on !== "self" && { on }),
@@ -203,9 +185,6 @@ export const aimed = {
       ),
     };
   },
-  machines: () => [],
-  forgets: () => [],
-  // The target is known only when the step happens, so `sim/engine/run/aim` injects this fault.
-  start() {},
-  stop() {},
-} satisfies FaultKind<AimedSpec, AimedFault>;
+});
+
+export type AimedFault = z.infer<typeof aimed.faultSchema>;

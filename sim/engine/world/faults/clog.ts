@@ -1,18 +1,10 @@
 import { z } from "zod";
 import type { LinkCondition } from "../network/link-conditions.ts";
 import { countRange } from "../quantities/quantity.ts";
-import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
-import {
-  type FaultKind,
-  type FaultStep,
-  faultWindow,
-  type FieldProblem,
-  machineName,
-  timeSpan,
-} from "./fault-kind.ts";
+import { wholeMicros } from "../quantities/quantity-text.ts";
+import { type FaultStep, type FieldProblem, machineName, timeSpan } from "./fault-kind.ts";
 import {
   amongShape,
-  type AmongSpec,
   checkLinks,
   linksFields,
   linksOf,
@@ -20,32 +12,25 @@ import {
   type LinksSpec,
   matchesLinks,
 } from "./fault-places.ts";
-
-const faultSchema = z.strictObject({
-  kind: z.literal("clog"),
-  ...faultWindow,
-  /**
-   * Clogs all links of this machine, in both directions. Without it, the links from `from` to `to` are
-   * clogged.
-   */
-  machine: machineName.optional(),
-  ...linksFields,
-});
-
-type Clog = z.infer<typeof faultSchema>;
-
-interface ClogSpec extends AmongSpec, LinksSpec {}
+import { defineFault } from "./define-fault.ts";
 
 function clogOf(machine: string): LinkCondition {
   return { matches: (from, to) => from === machine || to === machine, isClogged: true };
 }
 
-export const clog = {
+export const clog = defineFault({
   kind: "clog",
   summary:
     "Messages are held, and then all arrive together, in order. Causes: a switch that learns its routes again, a virtual machine that is moved, a proxy that stops reading.",
   specShape: { ...amongShape, ...linksShape },
-  faultSchema,
+  fields: {
+    /**
+     * Clogs all links of this machine, in both directions. Without it, the links from `from` to `to` are
+     * clogged.
+     */
+    machine: machineName.optional(),
+    ...linksFields,
+  },
   machinesMin: 2,
   impairsNetwork: true,
   checkSpec(spec, { places }) {
@@ -57,14 +42,9 @@ export const clog = {
     }
     return checkLinks(spec, places);
   },
-  draw: (spec, { targets, draw, startMs, endMs }) => ({
-    kind: "clog",
-    startMs,
-    endMs,
-    ...(hasLinks(spec) ? linksOf(spec) : { machine: draw.pick("machine", targets) }),
-  }),
+  draw: (spec, { targets, draw }) =>
+    hasLinks(spec) ? linksOf(spec) : { machine: draw.pick("machine", targets) },
   machines: (fault) => (fault.machine === undefined ? [] : [fault.machine]),
-  forgets: () => [],
   checkFault(fault) {
     if ((fault.machine === undefined) === hasLinks(fault)) return [];
     return fault.machine === undefined
@@ -80,38 +60,28 @@ export const clog = {
     world.network.impose(fault, condition);
   },
   stop: (world, fault) => world.network.lift(fault),
-} satisfies FaultKind<ClogSpec, Clog>;
+});
 
 function hasLinks({ from, to }: LinksSpec): boolean {
   return from !== undefined || to !== undefined;
 }
 
-const swizzleSchema = z.strictObject({
-  kind: z.literal("swizzle-clog"),
-  ...faultWindow,
-  /** For each machine, the period in which its network links hold back all messages. */
-  clogs: z
-    .array(z.strictObject({ machine: machineName, ...timeSpan }))
-    .min(1)
-    .max(1000),
-});
-
-type SwizzleClog = z.infer<typeof swizzleSchema>;
-
-interface SwizzleClogSpec {
-  readonly size?: Range | undefined;
-}
-
 const SIZE_MIN_USUAL = 2;
 
-export const swizzleClog = {
+export const swizzleClog = defineFault({
   kind: "swizzle-clog",
   summary:
     "The links of some machines are clogged one machine after the other, and released in another order, so that machines know different states of the cluster. Cause: a change of the network, step by step. (This fault comes from FoundationDB.)",
   specShape: {
     size: countRange.optional().describe("How many machines. Default: from two to all."),
   },
-  faultSchema: swizzleSchema,
+  fields: {
+    /** For each machine, the period in which its network links hold back all messages. */
+    clogs: z
+      .array(z.strictObject({ machine: machineName, ...timeSpan }))
+      .min(1)
+      .max(1000),
+  },
   machinesMin: 2,
   impairsNetwork: true,
   isTimed: true,
@@ -130,9 +100,6 @@ export const swizzleClog = {
     const opened = draw.shuffle("open", chosen);
     const stepMs = (endMs - startMs) / 2 / chosen.length;
     return {
-      kind: "swizzle-clog",
-      startMs,
-      endMs,
       clogs: chosen.map((machine, index) => ({
         machine,
         startMs: wholeMicros(startMs + index * stepMs),
@@ -141,7 +108,6 @@ export const swizzleClog = {
     };
   },
   machines: ({ clogs }) => clogs.map(({ machine }) => machine),
-  forgets: () => [],
   checkFault: ({ startMs, endMs, clogs }) =>
     clogs.flatMap((each): FieldProblem[] => {
       if (startMs <= each.startMs && each.startMs <= each.endMs && each.endMs <= endMs) return [];
@@ -172,4 +138,4 @@ export const swizzleClog = {
   stop(world, { clogs }) {
     for (const each of clogs) world.network.lift(each);
   },
-} satisfies FaultKind<SwizzleClogSpec, SwizzleClog>;
+});

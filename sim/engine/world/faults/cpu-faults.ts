@@ -68,5 +68,4 @@ export const killProcess = machineFault({
   draw: (spec) => ({ process: spec.process }),
   start: (world, fault) =>
     world.machine(fault.machine).killProcess(fault.process === ANY_PROCESS ? null : fault.process),
-  stop: () => {},
 });

@@ -1,6 +1,6 @@
 /** The fields that all crash faults share: whether the machine's disk and kernel survive. */
 import { z } from "zod";
-import type { FaultyCluster } from "./fault-kind.ts";
+import type { FaultyCluster, ValuesOf } from "./fault-kind.ts";
 import type { MachineFault } from "./define-fault.ts";
 
 /** The scenario field `disk` of crashes after which a machine may keep its disk. */
@@ -44,8 +44,9 @@ export const crashEffect = {
   needsJournal: wantsDisk,
 };
 
-/** The scenario field `stops` of crashes that may kill only the process, and leave the machine's kernel running. */
-export const stopsShape = {
+/** The scenario fields of crashes that may also kill only the process, and leave the machine's kernel running. */
+export const crashShape = {
+  disk: keptOrLost,
   stops: z
     .enum(["process", "machine"])
     .optional()
@@ -54,14 +55,12 @@ export const stopsShape = {
     ),
 };
 
-/** The plan field `keepsKernel`. If it is missing or false, the whole machine stops. */
-export const keepsKernelField = { keepsKernel: z.boolean().optional() };
+/** The plan fields of those crashes. If `keepsKernel` is missing or false, the whole machine stops. */
+export const crashFields = { ...keepsDiskField, keepsKernel: z.boolean().optional() };
 
-export interface StopsSpec {
-  readonly stops?: "process" | "machine" | undefined;
-}
+export type StopsSpec = Pick<ValuesOf<typeof crashShape>, "stops">;
 
-/** Converts a scenario's `stops` field to a plan's `keepsKernel` field, which is omitted unless only the process stops. */
-export function keepsKernelOf({ stops }: StopsSpec): { keepsKernel?: true } {
-  return stops === "process" ? { keepsKernel: true } : {};
+/** Converts a scenario's `crashShape` to a plan's `crashFields`. `keepsKernel` is omitted unless only the process stops. */
+export function crashOf(spec: ValuesOf<typeof crashShape>): { keepsDisk?: true; keepsKernel?: true } {
+  return { ...keepsDiskOf(spec), ...(spec.stops === "process" && { keepsKernel: true }) };
 }

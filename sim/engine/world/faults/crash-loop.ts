@@ -3,15 +3,7 @@ import { durationRange } from "../quantities/quantity.ts";
 import { drawPositiveMs } from "./draw-amount.ts";
 import { type FaultStep, positiveMillis, type ValuesOf } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import {
-  crashEffect,
-  keepsDiskField,
-  keepsDiskOf,
-  keepsKernelField,
-  keepsKernelOf,
-  keptOrLost,
-  stopsShape,
-} from "./crash-fields.ts";
+import { crashEffect, crashFields, crashOf, crashShape } from "./crash-fields.ts";
 import { machineFault, type MachineFault } from "./define-fault.ts";
 
 const CRASHES_MAX = 1000;
@@ -20,8 +12,7 @@ const fields = {
   /** How long the machine is down each time, and how long it is up. From `endMs` on it stays up. */
   downMs: positiveMillis,
   upMs: positiveMillis,
-  ...keepsDiskField,
-  ...keepsKernelField,
+  ...crashFields,
 };
 
 function stepsOf(fault: MachineFault & ValuesOf<typeof fields>): FaultStep[] {
@@ -44,8 +35,7 @@ export const crashLoop = machineFault({
   summary:
     "A machine crashes again and again, each time shortly after it restarted with empty memory. Causes: a bad release, a message that it cannot handle, a memory limit that is too low.",
   specShape: {
-    disk: keptOrLost,
-    ...stopsShape,
+    ...crashShape,
     ...amongShape,
     down: durationRange.prefault("100ms..500ms").describe("How long the machine is down each time."),
     up: durationRange.prefault("50ms..500ms").describe("How long the machine is up between two crashes."),
@@ -63,8 +53,7 @@ export const crashLoop = machineFault({
   draw: (spec, { draw }) => ({
     downMs: drawPositiveMs(draw, "down", spec.down),
     upMs: drawPositiveMs(draw, "up", spec.up),
-    ...keepsDiskOf(spec),
-    ...keepsKernelOf(spec),
+    ...crashOf(spec),
   }),
   ...crashEffect,
   steps: stepsOf,

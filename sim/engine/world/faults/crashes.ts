@@ -3,24 +3,24 @@ import { countRange, countRangeBetween } from "../quantities/quantity.ts";
 import { amongShape } from "./fault-places.ts";
 import {
   crashEffect,
+  crashFields,
+  crashOf,
+  crashShape,
   keepsDiskField,
   keepsDiskOf,
-  keepsKernelField,
-  keepsKernelOf,
   keptOrLost,
-  stopsShape,
 } from "./crash-fields.ts";
-import { machineFault } from "./define-fault.ts";
-import { type FaultKind, faultWindow, machineName } from "./fault-kind.ts";
+import { defineFault, machineFault } from "./define-fault.ts";
+import { machineName } from "./fault-kind.ts";
 
 export const crash = machineFault({
   kind: "crash",
   summary:
     "A machine crashes between two events and restarts later with empty memory. Causes: a power failure, an out-of-memory kill, a redeployed container.",
-  specShape: { disk: keptOrLost, ...stopsShape, ...amongShape },
-  fields: { ...keepsDiskField, ...keepsKernelField },
+  specShape: { ...crashShape, ...amongShape },
+  fields: crashFields,
   impairsNetwork: false,
-  draw: (spec) => ({ ...keepsDiskOf(spec), ...keepsKernelOf(spec) }),
+  draw: crashOf,
   ...crashEffect,
   isOneCrash: true,
   start: (world, fault) => world.crash(fault.machine, fault),
@@ -34,8 +34,7 @@ export const crashAt = machineFault({
   summary:
     "A machine crashes right after its n-th event, perhaps in the middle of an operation, and restarts with empty memory when the fault ends. This finds crashes between sending and receiving, which crashes at a given time miss.",
   specShape: {
-    disk: keptOrLost,
-    ...stopsShape,
+    ...crashShape,
     ...amongShape,
     afterEvents: countRangeBetween(1, EVENTS_MAX)
       .prefault("1..100")
@@ -47,14 +46,12 @@ export const crashAt = machineFault({
      * call. If there are fewer events, it does not crash.
      */
     afterEvents: z.number().int().min(1).max(EVENTS_MAX),
-    ...keepsDiskField,
-    ...keepsKernelField,
+    ...crashFields,
   },
   impairsNetwork: false,
   draw: (spec, { draw }) => ({
     afterEvents: draw.int("afterEvents", spec.afterEvents.min, spec.afterEvents.max),
-    ...keepsDiskOf(spec),
-    ...keepsKernelOf(spec),
+    ...crashOf(spec),
   }),
   ...crashEffect,
   start(world, fault) {
@@ -117,30 +114,18 @@ export const halfOpen = machineFault({
   stop: (world, fault) => world.restart(fault.machine),
 });
 
-const faultSchema = z.strictObject({
-  kind: z.literal("power-loss"),
-  ...faultWindow,
-  /** The machines that keep their power because they are in another location, such as those of a payment provider. */
-  spared: z.array(machineName).optional(),
-});
-
-type PowerLoss = z.infer<typeof faultSchema>;
-
-export const powerLoss = {
+export const powerLoss = defineFault({
   kind: "power-loss",
   summary:
     "All machines stop at the same moment and restart together with their disks, without what was not synced. Causes: a data centre that loses power, a hypervisor that reboots.",
   specShape: {},
-  faultSchema,
-  machinesMin: 1,
+  fields: {
+    /** The machines that keep their power because they are in another location, such as those of a payment provider. */
+    spared: z.array(machineName).optional(),
+  },
   impairsNetwork: false,
-  draw: ({ spared }, { startMs, endMs }) => ({
-    kind: "power-loss",
-    startMs,
-    endMs,
-    ...(spared && { spared: [...spared] }),
-  }),
-  machines: () => [],
+  // A scenario cannot name `spared`: `placed-scenario.ts` adds it.
+  draw: ({ spared }: { readonly spared?: readonly string[] }) => (spared ? { spared: [...spared] } : {}),
   forgets: (_fault, { machines, durability }) => (durability === "journal" ? [] : machines),
   outages: ({ startMs, endMs }, { machines }) => machines.map((machine) => ({ machine, startMs, endMs })),
   needsJournal: () => true,
@@ -151,4 +136,4 @@ export const powerLoss = {
   stop(world) {
     for (const machine of world.machines) world.restart(machine);
   },
-} satisfies FaultKind<{ readonly spared?: readonly string[] }, PowerLoss>;
+});

@@ -25,7 +25,7 @@ export interface MachineFault extends FaultWindow {
   readonly machine: string;
 }
 
-type Defaults = "machines" | "forgets" | "machinesMin";
+type Defaults = "machines" | "forgets" | "machinesMin" | "start" | "stop";
 
 type Definition<Spec, Fault extends FaultWindow, Own> = Omit<
   FaultKind<Spec, Fault>,
@@ -53,6 +53,8 @@ function completed(
     machinesMin: 1,
     machines: () => [],
     forgets: () => [],
+    start() {},
+    stop() {},
     ...definition,
     faultSchema: z.strictObject({ kind: z.literal(kind), ...faultWindow, ...fields }),
     draw: (spec: never, context) => ({
@@ -64,7 +66,7 @@ function completed(
   };
 }
 
-/** Defines a fault kind. By default it needs one machine, names no machine, and destroys no data. */
+/** Defines a fault kind. By default it needs one machine, names no machine, destroys no data, and does nothing at its start and end. */
 export function defineFault<
   const Kind extends string,
   Shape extends z.ZodRawShape,

@@ -4,15 +4,7 @@ import { durationRange, shareRange } from "../quantities/quantity.ts";
 import { drawShare } from "./draw-amount.ts";
 import { type FaultWindow, probability } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import {
-  crashEffect,
-  keepsDiskField,
-  keepsDiskOf,
-  keepsKernelField,
-  keepsKernelOf,
-  keptOrLost,
-  stopsShape,
-} from "./crash-fields.ts";
+import { crashEffect, crashFields, crashOf, crashShape } from "./crash-fields.ts";
 import { defineFault, machineFault } from "./define-fault.ts";
 
 /** When the machine restarts: it is down for the first quarter of the fault. */
@@ -24,10 +16,9 @@ export const staleDns = machineFault({
   kind: "stale-dns",
   summary:
     "A machine crashes and returns at another address, while DNS still names the old one. Causes: a pod that moved to another node, a virtual machine that was replaced, a record that is cached for too long.",
-  specShape: { disk: keptOrLost, ...stopsShape, ...amongShape },
+  specShape: { ...crashShape, ...amongShape },
   fields: {
-    ...keepsDiskField,
-    ...keepsKernelField,
+    ...crashFields,
     /** If true, another host has the old address and refuses connections. Otherwise packets to it get no response. */
     isTaken: z.boolean().optional(),
   },
@@ -36,8 +27,7 @@ export const staleDns = machineFault({
   isTimed: true,
   needsConnections: true,
   draw: (spec, { draw }) => ({
-    ...keepsDiskOf(spec),
-    ...keepsKernelOf(spec),
+    ...crashOf(spec),
     ...(draw.between("taken", 0, 1) < 0.5 && { isTaken: true }),
   }),
   ...crashEffect,

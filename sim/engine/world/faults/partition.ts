@@ -4,17 +4,17 @@ import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
 import { durationRange } from "../quantities/quantity.ts";
 import {
   type FaultContext,
-  type FaultKind,
   type FaultStep,
-  faultWindow,
   type FaultWindow,
   type FieldProblem,
   machineName,
   periodMillis,
+  type ValuesOf,
 } from "./fault-kind.ts";
 import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
 import { amongShape, type AmongSpec, linksShape, type LinksSpec } from "./fault-places.ts";
 import { aimsAtLeader } from "./leader-faults.ts";
+import { defineFault } from "./define-fault.ts";
 
 const SHAPES = [
   "halves",
@@ -42,9 +42,7 @@ interface PartitionSpec extends AmongSpec, LinksSpec {
   readonly period?: Range | undefined;
 }
 
-const faultSchema = z.strictObject({
-  kind: z.literal("partition"),
-  ...faultWindow,
+const fields = {
   /** The partition's shape, which is `sides` if the scenario listed the sides explicitly. */
   shape: z.enum([...SHAPES, "sides"]),
   /**
@@ -57,9 +55,9 @@ const faultSchema = z.strictObject({
   bridge: machineName.optional(),
   /** Makes the partition flap: it is active in the first half of each period, and healed in the second. */
   periodMs: periodMillis.optional(),
-});
+};
 
-type Partition = z.infer<typeof faultSchema>;
+type Partition = FaultWindow & ValuesOf<typeof fields>;
 
 function condition(fault: Partition): LinkCondition {
   return {
@@ -196,7 +194,7 @@ const PERIODS_MAX = 100_000;
 
 const FLAPS = "a partition that comes and goes cannot wait for a step: take the period out, or `when`";
 
-export const partition = {
+export const partition = defineFault({
   kind: "partition",
   summary:
     "Some machines cannot reach others, and are not notified. Causes: a broken switch, a wrong firewall rule, a cut cable. Shapes: halves, isolate-one, random-split; zone-outage cuts off a whole zone; one-way cuts a single direction; in a bridge one machine reaches both sides; in a majority-ring each machine reaches another majority. With a period, the partition comes and goes.",
@@ -221,7 +219,7 @@ export const partition = {
       .optional()
       .describe("Flapping: cut for half of each such period, healed for the other. Default: cut throughout."),
   },
-  faultSchema,
+  fields,
   machinesMin: 2,
   impairsNetwork: true,
   checkSpec(spec, { machines, places }) {
@@ -253,9 +251,6 @@ export const partition = {
   draw(spec, context) {
     const { draw, places, startMs, endMs } = context;
     return {
-      kind: "partition",
-      startMs,
-      endMs,
       ...(namedSides(spec, places) ?? drawSides(spec, context)),
       ...(spec.period !== undefined && {
         periodMs: wholeMicros(
@@ -269,7 +264,6 @@ export const partition = {
     };
   },
   machines: (fault) => [...fault.left, ...fault.right, ...(fault.bridge === undefined ? [] : [fault.bridge])],
-  forgets: () => [],
   checkFault({ shape, left, right, bridge, periodMs, startMs, endMs, when }) {
     const found: FieldProblem[] = [];
     if (periodMs !== undefined && when !== undefined) found.push({ field: "when", message: FLAPS });
@@ -314,4 +308,4 @@ export const partition = {
   },
   start: (world, fault) => world.network.impose(fault, condition(fault)),
   stop: (world, fault) => world.network.lift(fault),
-} satisfies FaultKind<PartitionSpec, Partition>;
+});

@@ -57,6 +57,4 @@ export const portProbe = defineFault({
     const hangUp = { atMs: endMs, what: "hangs up", run: () => open.forEach((socket) => socket.end()) };
     return [...probes, hangUp];
   },
-  start: () => {},
-  stop: () => {},
 });

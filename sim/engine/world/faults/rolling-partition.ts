@@ -1,26 +1,21 @@
 import { z } from "zod";
-import { type Range, wholeMicros } from "../quantities/quantity-text.ts";
+import { wholeMicros } from "../quantities/quantity-text.ts";
 import { durationRange } from "../quantities/quantity.ts";
-import { type FaultKind, faultWindow, machineName, periodMillis } from "./fault-kind.ts";
+import { machineName, periodMillis, type ValuesOf } from "./fault-kind.ts";
+import { defineFault } from "./define-fault.ts";
 
 const PERIOD_MS_MIN = 10;
 const PERIODS_MAX = 1000;
 
-const faultSchema = z.strictObject({
-  kind: z.literal("rolling-partition"),
-  ...faultWindow,
+const fields = {
   /** The machines that are cut off, round-robin. */
   machines: z.array(machineName).min(1).max(1000),
   /** A machine that stays connected to all other machines for the whole partition. */
   bridge: machineName.optional(),
   periodMs: periodMillis,
-});
+};
 
-export type RollingPartition = z.infer<typeof faultSchema>;
-
-interface RollingPartitionSpec {
-  readonly period: Range;
-}
+type RollingPartition = ValuesOf<typeof fields>;
 
 function conditionAt({ machines, bridge }: RollingPartition, turn: number) {
   const alone = machines[turn % machines.length];
@@ -31,29 +26,25 @@ function conditionAt({ machines, bridge }: RollingPartition, turn: number) {
   };
 }
 
-export const rollingPartition = {
+export const rollingPartition = defineFault({
   kind: "rolling-partition",
   summary:
     "One machine after another is cut off from the others, each at the moment at which the one before is back. So there is always a majority, but never the same one for long. Causes: switches that are updated one by one, a changed firewall rule that is deployed.",
   specShape: {
     period: durationRange.prefault("50ms..500ms").describe("For how long each machine is cut off."),
   },
-  faultSchema,
+  fields,
   machinesMin: 3,
   impairsNetwork: true,
   isTimed: true,
   draw(spec, { machines, draw, startMs, endMs }) {
     const drawnMs = draw.between("period", spec.period.min, spec.period.max);
     return {
-      kind: "rolling-partition",
-      startMs,
-      endMs,
       machines: draw.shuffle("machines", machines),
       periodMs: wholeMicros(Math.max(PERIOD_MS_MIN, (endMs - startMs) / PERIODS_MAX, drawnMs)),
     };
   },
   machines: ({ machines, bridge }) => (bridge === undefined ? machines : [...machines, bridge]),
-  forgets: () => [],
   checkFault({ startMs, endMs, periodMs }) {
     if ((endMs - startMs) / periodMs <= PERIODS_MAX) return [];
     return [{ field: "periodMs", message: `expected at most ${PERIODS_MAX} periods in all` }];
@@ -72,4 +63,4 @@ export const rollingPartition = {
   },
   start: (world, fault) => world.network.impose(fault, conditionAt(fault, 0)),
   stop: (world, fault) => world.network.lift(fault),
-} satisfies FaultKind<RollingPartitionSpec, RollingPartition>;
+});

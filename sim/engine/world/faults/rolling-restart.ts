@@ -14,16 +14,7 @@ import {
   type ValuesOf,
 } from "./fault-kind.ts";
 import { amongShape } from "./fault-places.ts";
-import {
-  isForgetting,
-  keepsDiskField,
-  keepsDiskOf,
-  keepsKernelField,
-  keepsKernelOf,
-  keptOrLost,
-  stopsShape,
-  wantsDisk,
-} from "./crash-fields.ts";
+import { crashFields, crashOf, crashShape, isForgetting, wantsDisk } from "./crash-fields.ts";
 import { defineFault } from "./define-fault.ts";
 
 const fields = {
@@ -41,8 +32,7 @@ const fields = {
   graceMs: positiveMillis.optional(),
   /** The release that the machines run after restarting. Default: the one that they ran before. */
   release: releaseName.optional(),
-  ...keepsDiskField,
-  ...keepsKernelField,
+  ...crashFields,
 };
 
 type RollingRestart = FaultWindow & ValuesOf<typeof fields>;
@@ -76,8 +66,7 @@ export const rollingRestart = defineFault({
         "Which release they run from then on: present, or the name of one that is given with --release. Default: what " +
           "they ran before.",
       ),
-    disk: keptOrLost,
-    ...stopsShape,
+    ...crashShape,
     ...amongShape,
   },
   fields,
@@ -108,8 +97,7 @@ export const rollingRestart = defineFault({
     downMs: drawPositiveMs(draw, "down", spec.down),
     ...(spec.grace !== undefined && { graceMs: Math.max(0.001, spec.grace) }),
     ...releaseOf(spec, releases),
-    ...keepsDiskOf(spec),
-    ...keepsKernelOf(spec),
+    ...crashOf(spec),
   }),
   machines: (fault) => fault.machines,
   forgets: (fault, cluster) => (isForgetting(fault, cluster) ? fault.machines : []),
@@ -152,6 +140,4 @@ export const rollingRestart = defineFault({
       },
     ]);
   },
-  start: () => {},
-  stop: () => {},
 });

@@ -5,59 +5,12 @@
 import { z } from "zod";
 import type { Draw } from "../../kernel/draw.ts";
 import { countRangeBetween, duration, share } from "../quantities/quantity.ts";
-import type { Range } from "../quantities/quantity-text.ts";
-import { type FaultKind, faultWindow, type FieldProblem, machineName, millis } from "./fault-kind.ts";
+import { type FieldProblem, machineName, millis, type ValuesOf } from "./fault-kind.ts";
+import { defineFault } from "./define-fault.ts";
 
 export const MESSAGES_MAX = 1000;
 const termId = z.string().min(1).max(64);
 const role = z.enum(["leader", "deposed", "peer", "rival"]);
-
-const faultSchema = z.strictObject({
-  kind: z.literal("term"),
-  ...faultWindow,
-  id: termId,
-  /** Leadership is per key. This fault acts on whichever machine leads this key. */
-  key: z.string().min(1).max(1024),
-  /** The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the last is `rival`. */
-  order: z.array(machineName).min(2),
-  /**
-   * The partition that starts the term. It cuts off the old leader, the leader with a minority, a minority of followers, or only
-   * the link between the leader and `peer`. With `bridge`, two halves of the followers reach the old leader but not each other.
-   */
-  cut: z.enum(["leader", "minority", "followers", "link", "bridge"]).optional(),
-  /** The partition delays messages until it heals, instead of dropping them. */
-  delays: z.boolean().optional(),
-  /** The partition heals at the election, instead of at the end of the term. */
-  heals: z.boolean().optional(),
-  /** When the partition heals, the link between the old and the new leader stays cut, so both compete for the same followers. */
-  separatesLeaders: z.boolean().optional(),
-  slowDisks: z.array(machineName).optional(),
-  /** How many times longer the slow disks take. Default: 50. */
-  slowFactor: z.number().min(1).max(1000).optional(),
-  /** The time limit for a leader to be elected. The same limit then applies to waiting for the end of the term. */
-  waitMs: millis,
-  /** The term ends when this many protocol messages have arrived since the election. */
-  messages: z.int().min(0).max(MESSAGES_MAX).optional(),
-  /** The term ends when this many operations have succeeded since the election. Those that began in earlier terms count too. */
-  responses: z.int().min(1).max(MESSAGES_MAX).optional(),
-  /** The term ends at the first message after which this many machines are waiting for their disks. */
-  syncing: z.int().min(1).max(MESSAGES_MAX).optional(),
-  /**
-   * If true, `messages` and `responses` count from the start of the term instead of from the election, so the term may end during
-   * the election.
-   */
-  interruptsElection: z.boolean().optional(),
-  /** The longest time that the term continues after the operations that were sent once the leader was elected. */
-  lingerMs: millis,
-  /** The machines that lose power at the end of the term, as far as the fault budget allows. */
-  crashes: z.array(machineName).optional(),
-  /** The machines in these roles keep their power, even if `crashes` names them. */
-  spares: z.array(role).optional(),
-  /** A description of what happened, for the run's report. It has no effect on the run. */
-  story: z.string().optional(),
-});
-
-export type TermFault = z.infer<typeof faultSchema>;
 
 /**
  * The schema of an operation's `during` field, which ties it to a `term` fault. The operation is not sent if the plan has no such
@@ -92,13 +45,6 @@ const SEQUENCE_NAMES = [
 
 export type SequenceName = (typeof SEQUENCE_NAMES)[number];
 
-export interface TermSpec {
-  readonly sequences: readonly SequenceName[];
-  readonly messages: Range;
-  readonly crashes: number;
-  readonly wait: number;
-}
-
 const CUTS = [
   "leader",
   "leader",
@@ -126,41 +72,82 @@ export function drawOrder(names: readonly string[], draw: Draw): string[] {
   return names.toSorted((a, b) => draw.uniform(a) - draw.uniform(b));
 }
 
-export const term = {
+const specShape = {
+  sequences: z
+    .array(z.enum(SEQUENCE_NAMES))
+    .min(1)
+    .max(100)
+    .prefault(["random"])
+    .describe(
+      "The sequences of two to four terms that a run takes, in a random order. Only `random` draws every term from `messages` and `crashes`; the others choose their own interruptions and power cuts.",
+    ),
+  messages: countRangeBetween(0, MESSAGES_MAX)
+    .prefault("0..45")
+    .describe(
+      "How many messages arrive between the election and the end of the term. Small numbers are drawn more often.",
+    ),
+  crashes: share.prefault("40%").describe("The share of terms at whose end machines lose power."),
+  wait: duration.prefault("15s").describe("The longest wait for an election."),
+};
+
+/** Leaders are known only during the run, so `sim/engine/run/terms` injects this fault. */
+export const term = defineFault({
   kind: "term",
   summary:
     "A partition forces an election, and a few messages later the new leader is interrupted and machines may lose power. Terms run one after the other and bring their own operations, and two further leaders read everything back. Without a leader, messages are counted from the start of an operation.",
-  specShape: {
-    sequences: z
-      .array(z.enum(SEQUENCE_NAMES))
-      .min(1)
-      .max(100)
-      .prefault(["random"])
-      .describe(
-        "The sequences of two to four terms that a run takes, in a random order. Only `random` draws every term from `messages` and `crashes`; the others choose their own interruptions and power cuts.",
-      ),
-    messages: countRangeBetween(0, MESSAGES_MAX)
-      .prefault("0..45")
-      .describe(
-        "How many messages arrive between the election and the end of the term. Small numbers are drawn more often.",
-      ),
-    crashes: share.prefault("40%").describe("The share of terms at whose end machines lose power."),
-    wait: duration.prefault("15s").describe("The longest wait for an election."),
+  specShape,
+  fields: {
+    id: termId,
+    /** Leadership is per key. This fault acts on whichever machine leads this key. */
+    key: z.string().min(1).max(1024),
+    /** The machine order that assigns roles. Among the members that do not lead, the first is `peer` and the last is `rival`. */
+    order: z.array(machineName).min(2),
+    /**
+     * The partition that starts the term. It cuts off the old leader, the leader with a minority, a minority of followers, or only
+     * the link between the leader and `peer`. With `bridge`, two halves of the followers reach the old leader but not each other.
+     */
+    cut: z.enum(["leader", "minority", "followers", "link", "bridge"]).optional(),
+    /** The partition delays messages until it heals, instead of dropping them. */
+    delays: z.boolean().optional(),
+    /** The partition heals at the election, instead of at the end of the term. */
+    heals: z.boolean().optional(),
+    /** When the partition heals, the link between the old and the new leader stays cut, so both compete for the same followers. */
+    separatesLeaders: z.boolean().optional(),
+    slowDisks: z.array(machineName).optional(),
+    /** How many times longer the slow disks take. Default: 50. */
+    slowFactor: z.number().min(1).max(1000).optional(),
+    /** The time limit for a leader to be elected. The same limit then applies to waiting for the end of the term. */
+    waitMs: millis,
+    /** The term ends when this many protocol messages have arrived since the election. */
+    messages: z.int().min(0).max(MESSAGES_MAX).optional(),
+    /** The term ends when this many operations have succeeded since the election. Those that began in earlier terms count too. */
+    responses: z.int().min(1).max(MESSAGES_MAX).optional(),
+    /** The term ends at the first message after which this many machines are waiting for their disks. */
+    syncing: z.int().min(1).max(MESSAGES_MAX).optional(),
+    /**
+     * If true, `messages` and `responses` count from the start of the term instead of from the election, so the term may end during
+     * the election.
+     */
+    interruptsElection: z.boolean().optional(),
+    /** The longest time that the term continues after the operations that were sent once the leader was elected. */
+    lingerMs: millis,
+    /** The machines that lose power at the end of the term, as far as the fault budget allows. */
+    crashes: z.array(machineName).optional(),
+    /** The machines in these roles keep their power, even if `crashes` names them. */
+    spares: z.array(role).optional(),
+    /** A description of what happened, for the run's report. It has no effect on the run. */
+    story: z.string().optional(),
   },
-  faultSchema,
   usualShare: { min: 1, max: 1 },
   machinesMin: 2,
   impairsNetwork: true,
   checkSpec: misplacedTriggers,
   checkFault: misplacedTriggers,
-  draw({ messages: { min, max }, crashes, wait }, { draw, machines, startMs, endMs }) {
+  draw({ messages: { min, max }, crashes, wait }, { draw, machines }) {
     const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
     const some = (label: string, probability: number): string[] =>
       machines.filter((machine) => chance(`${label} ${machine}`, probability));
     return {
-      kind: "term",
-      startMs,
-      endMs,
       // `id` and `key` are placeholders, which `drawTerms` replaces once it knows all terms of the plan.
       id: "t1",
       key: "k1",
@@ -177,8 +164,8 @@ export const term = {
     };
   },
   machines: ({ order, crashes = [], slowDisks = [] }) => [...new Set([...order, ...crashes, ...slowDisks])],
-  forgets: () => [],
-  // Leaders are known only during the run, so `sim/engine/run/terms` injects this fault.
-  start() {},
-  stop() {},
-} satisfies FaultKind<TermSpec, TermFault>;
+});
+
+export type TermFault = z.infer<typeof term.faultSchema>;
+
+export type TermSpec = ValuesOf<typeof specShape>;
