@@ -31,7 +31,7 @@ import { watchIsolation } from "./isolation.ts";
 import { join } from "./joined.ts";
 import { sharedFiles } from "./shared-files.ts";
 import { consensusHooks } from "./consensus-hooks.ts";
-import { createEnding } from "./ending.ts";
+import { createEnding, type Ending } from "./ending.ts";
 import { wireFormatsOf } from "./cache-frames.ts";
 import { createPerformers } from "./performers.ts";
 import { announces, awaitsCatchUp, forgetsEarly, nearCopiesOf } from "./cache-settings.ts";
@@ -48,8 +48,6 @@ import { unmetered } from "./work-meter.ts";
 
 /** The longest key in bytes. A plan's keys have up to 1024 characters, each of up to three bytes. */
 const KEY_BYTES_MAX = 3072;
-
-type Ending = ReturnType<typeof createEnding>;
 
 export function boot(env: MachineEnv, plan: Plan, policy: Policy, starts: Starts): SystemNode {
   const holdings = createHoldings(plan.network.duplicate > 0 ? 2 : 1);

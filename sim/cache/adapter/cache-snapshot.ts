@@ -6,6 +6,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { storedKeyOf } from "./protocols.ts";
 import { valueText } from "./cache-words.ts";
 import type { Snapshot } from "../../engine/contract/system-node.ts";
+import { tryJson } from "../../engine/text/try-json.ts";
 
 /**
  * Creates snapshots of the cache's state. The state is one immutable value, so a snapshot is just a reference to it, and recorded
@@ -124,11 +125,8 @@ function describeParts(value: object, described: WeakMap<object, unknown>): unkn
 
 /** Parses a stored value, or returns the raw text if it is not JSON, as with tagged values. */
 function valueIn(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return text;
-  }
+  const value = tryJson(text);
+  return value === undefined ? text : value;
 }
 
 /** Builds an object from entries. `Object.fromEntries` is required because a client's key may be `__proto__`. */

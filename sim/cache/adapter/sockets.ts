@@ -7,7 +7,7 @@ import {
   type SocketErrorCode,
   type Sockets,
 } from "../../../src/cluster/sockets.ts";
-import type { Listening, Socket, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
+import type { Socket, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
 
 /** The high-water mark above which a writer should wait, which is Node's default. */
 const WAITING_BYTES_MAX = 16_384;
@@ -45,16 +45,10 @@ export function createSimulatedSockets(port: SocketsPort): Sockets {
         accept(new SimulatedConnection(socket, { host: remote.address, port: remote.port }));
       });
       if (typeof listening === "string") throw problemOf(listening, `cannot listen on ${nameOf(endpoint)}`);
-      return listenerOf(listening, endpoint.host);
-    },
-  };
-}
-
-function listenerOf(listening: Listening, host: string) {
-  return {
-    endpoint: { host, port: listening.at.port },
-    async close() {
-      listening.close();
+      return {
+        endpoint: { host: endpoint.host, port: listening.at.port },
+        close: async () => listening.close(),
+      };
     },
   };
 }

@@ -118,10 +118,7 @@ function read(frame: Uint8Array, take: (message: Message) => void): void {
 }
 
 function isLater(a: Position, b: Position): boolean {
-  return (
-    a.incarnation - b.incarnation > 0 ||
-    (a.incarnation === b.incarnation && (a.channel - b.channel || a.sequence - b.sequence) > 0)
-  );
+  return (a.incarnation - b.incarnation || a.channel - b.channel || a.sequence - b.sequence) > 0;
 }
 
 function nameOf({ incarnation, channel, sequence }: Position): string {

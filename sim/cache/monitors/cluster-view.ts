@@ -1,5 +1,5 @@
 import type { CacheRecord } from "../../../src/index.ts";
-import { changesBetween } from "../../../src/base/configuration.ts";
+import { changesBetween, type Configuration } from "../../../src/base/configuration.ts";
 import { compareVersions } from "../../../src/base/version.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { Insight, Standing, Vote } from "../../../src/base/witness.ts";
@@ -116,7 +116,7 @@ export function noteConfirmed(
     confirmed.set(record.key, {
       record,
       atUs,
-      epoch: ask(self, ({ members }) => members?.().configuration.epoch) ?? undefined,
+      epoch: configurationOf(self)?.epoch,
     });
   }
 }
@@ -133,15 +133,17 @@ export function ask<Answer>(
   return null;
 }
 
+export function configurationOf(node: SeenNode): Configuration | null {
+  return ask(node, ({ members }) => members?.().configuration);
+}
+
 export function standingOf(node: SeenNode): Standing | null {
   return ask(node, ({ standing }) => standing?.());
 }
 
 /** Whether a node is so many membership changes behind another node that it will discard all its records when it catches up. */
 export function mustResynchronize(node: SeenNode | undefined, ahead: SeenNode): boolean {
-  const [from, to] = [node, ahead].map(
-    (each) => each && ask(each, ({ members }) => members?.().configuration),
-  );
+  const [from, to] = [node, ahead].map((each) => each && configurationOf(each));
   return !!from && !!to && to.previous === null && changesBetween(from, to) >= 2;
 }
 

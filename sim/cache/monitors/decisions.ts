@@ -3,7 +3,7 @@
  * clients notice only if they write the same key in both parts.
  */
 import { type Configuration, haveSameMembers, type Member } from "../../../src/base/configuration.ts";
-import { ask, type ClusterView, type SeenNode } from "./cluster-view.ts";
+import { type ClusterView, configurationOf, type SeenNode } from "./cluster-view.ts";
 
 /** Checks that each epoch has only one member set. Epoch 1 is exempt, because nodes may still be discovering each other. */
 export function decidedTwice({ nodes }: Pick<ClusterView, "nodes">, self: SeenNode): string | null {
@@ -16,10 +16,6 @@ export function decidedTwice({ nodes }: Pick<ClusterView, "nodes">, self: SeenNo
     return `in epoch ${own.epoch}, the members are ${here} for ${self.id}, and ${there} for ${other.id}`;
   }
   return null;
-}
-
-function configurationOf(node: SeenNode): Configuration | null {
-  return ask(node, ({ members }) => members?.().configuration);
 }
 
 function isSame(a: Configuration, b: Configuration): boolean {

@@ -26,12 +26,11 @@ export function createHoldings(copies = 1): Holdings {
       for (const free of freeing) free();
     },
     add: (what, count) => void counts.set(what, count),
-    gauges(nodeCount) {
-      const gauges: Gauge[] = [];
-      counts.forEach((count, name) => {
-        gauges.push({ name, level: count(), max: name === ONE_OF_EACH_NODE ? copies * nodeCount + 1 : 0 });
-      });
-      return gauges;
-    },
+    gauges: (nodeCount) =>
+      Array.from(counts, ([name, count]) => ({
+        name,
+        level: count(),
+        max: name === ONE_OF_EACH_NODE ? copies * nodeCount + 1 : 0,
+      })),
   };
 }

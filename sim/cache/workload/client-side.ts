@@ -3,7 +3,7 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { ClientSide, LoadingOperation } from "../../engine/contract/workload.ts";
 import { plainClientSide } from "../../engine/run/plain-client-side.ts";
 import type { Load } from "../../engine/contract/invariant.ts";
-import type { Mutable } from "../../engine/kernel/collections.ts";
+import { memoized, type Mutable } from "../../engine/kernel/collections.ts";
 import {
   type CacheAnswer,
   type CacheOperation,
@@ -158,16 +158,10 @@ function createClientKnowledge(operations: readonly PlanOperation[]): ClientKnow
   /** The last seen values, by client and then by key. */
   const known = new Map<string, Map<string, Known>>();
 
-  function keysOf(client: string): Map<string, Known> {
-    const keys = known.get(client) ?? new Map<string, Known>();
-    known.set(client, keys);
-    return keys;
-  }
-
   return {
     expected: ({ client, key }) => known.get(client)?.get(key),
     note(planned, { result, value: found, effect, version }) {
-      const keys = keysOf(planned.client);
+      const keys = memoized(known, planned.client, () => new Map());
       const value = effect === "wrote" ? (inputOf(planned).value ?? null) : found;
       // A failed operation had no effect, so the client's knowledge is unchanged.
       if (result === "fail") return;

@@ -48,17 +48,22 @@ export function drawOperation(turn: Turn): OperationChoice {
 
 /** The entry of a workload's `mix` that stands for all API operations other than the basic reads and writes of a single key. */
 const OTHERS = "others";
-const OUTSIDE = "outside";
 const SEVERAL = "several";
-const NEAR = "near";
-const LOCK = "lock";
 const CHANGE = "change";
-const FOLLOW = "follow";
-const CROWD = "crowd";
-const OWN = "own";
-const MODEL = "model";
 const EDGE = "edge";
-const NAMES = [OTHERS, OUTSIDE, NEAR, SEVERAL, LOCK, CHANGE, FOLLOW, CROWD, OWN, MODEL, EDGE] as const;
+const NAMES = [
+  OTHERS,
+  "outside",
+  "near",
+  SEVERAL,
+  "lock",
+  CHANGE,
+  "follow",
+  "crowd",
+  "own",
+  "model",
+  EDGE,
+] as const;
 
 type Drawn = (typeof KINDS)[number];
 

@@ -40,7 +40,7 @@ import type { Servers } from "./calls.ts";
 import { createWindowMeter, type WindowMeter } from "./window-meter.ts";
 import { ReportCollector } from "./report-collector.ts";
 import { createDraw } from "../kernel/draw.ts";
-import { createOrigin } from "../world/origin/origin.ts";
+import { Origin } from "../world/origin/origin.ts";
 import { createEventBudget } from "./event-budget.ts";
 
 export interface Observations {
@@ -221,7 +221,7 @@ function worldOptionsOf({
     ownKindOf: hasRule(plan, "message-kinds") ? system.ownKindOf : undefined,
     origin:
       plan.origin &&
-      createOrigin(kernel, plan.origin, createDraw(plan.seed).at("origin"), originSamplingOf(plan)),
+      new Origin(kernel, plan.origin, createDraw(plan.seed).at("origin"), originSamplingOf(plan)),
     syncLatency: plan.disk?.sync,
     diskCapacityBytes: plan.disk?.capacityBytes,
     createCpuMeter:

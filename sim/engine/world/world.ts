@@ -12,16 +12,16 @@ import type { CreateCpuMeter } from "./machines/cpu-meter.ts";
 import { lanesOf } from "./machines/lanes.ts";
 import { createJourneys, type KindOf } from "./network/journeys.ts";
 import type { LatencyModel } from "./network/latency.ts";
-import { type CrashOptions, createMachine, type Machine, type MachineObserver } from "./machines/machine.ts";
+import { type CrashOptions, Machine, type MachineObserver } from "./machines/machine.ts";
 import { type CreateProcessor, createProcessor } from "./machines/processor.ts";
-import { createNetwork, type Network, type NetworkOptions } from "./network/network.ts";
+import { Network, type NetworkOptions } from "./network/network.ts";
 import { createPlaces, type Places } from "./network/places.ts";
-import { lazyProperty } from "./lazy-property.ts";
 import { Moments } from "./moments.ts";
 import { PRESENT } from "./machines/release.ts";
 import { Routes } from "./network/routes.ts";
 import { WorldSockets } from "./sockets/sockets.ts";
 import type { Origin } from "./origin/origin.ts";
+import { withSockets } from "./machines/machine-env.ts";
 
 /** The simulated world, as faults see and manipulate it. */
 export interface World {
@@ -57,7 +57,6 @@ export interface BuiltWorld extends World {
   isInUse(machine: string): boolean;
   readonly moments: Moments;
   readonly diskStatistics: Readonly<DiskStatistics>;
-  machine(id: string): Machine;
   start(): void;
 }
 
@@ -123,29 +122,29 @@ export function createWorld(
   const uptimes = uptimesMs === undefined ? null : new Map(Object.entries(uptimesMs));
   const moments = new Moments();
   const hooks = createHookBoard(kernel, hookOptions, moments);
-  const lanes = lanesOf(ids);
   const diskStatistics = { ...NO_DISK_STATISTICS };
-  const machines = ids.map((id, index) =>
-    createMachine(kernel, {
-      id,
-      lane: lanes.get(id) as number,
-      peers: ids.toSpliced(index, 1),
-      network: () => network,
-      sockets,
-      hooks,
-      observer,
-      createDisk(host) {
-        const disk = diskOf(kernel, host, syncLatency, diskStatistics, hasStrictSyncs);
-        disk.capacityBytes = diskCapacityBytes;
-        return disk;
-      },
-      uptimeUs: uptimes === null ? null : Math.round((uptimes.get(id) ?? 0) * 1000),
-      stillFromUs: Math.round(clocksStopMs * 1000),
-      wallStartMs,
-      release,
-      createProcessor: processorOf,
-      createCpuMeter: createCpuMeter ?? null,
-    }),
+  const machines = [...lanesOf(ids)].map(
+    ([id, lane], index) =>
+      new Machine(kernel, {
+        id,
+        lane,
+        peers: ids.toSpliced(index, 1),
+        network: () => network,
+        sockets,
+        hooks,
+        observer,
+        createDisk(host) {
+          const disk = diskOf(kernel, host, syncLatency, diskStatistics, hasStrictSyncs);
+          disk.capacityBytes = diskCapacityBytes;
+          return disk;
+        },
+        uptimeUs: uptimes === null ? null : Math.round((uptimes.get(id) ?? 0) * 1000),
+        stillFromUs: Math.round(clocksStopMs * 1000),
+        wallStartMs,
+        release,
+        createProcessor: processorOf,
+        createCpuMeter: createCpuMeter ?? null,
+      }),
   );
   const byId = new Map(machines.map((machine) => [machine.id, machine]));
   const routes = new Routes(kernel, machines, networkOptions, longJourneyMs);
@@ -153,7 +152,7 @@ export function createWorld(
   const places = createPlaces(ids, networkOptions.zones);
   const outOfUse = new Set(unused);
   let worldSockets: WorldSockets | null = null;
-  const network = createNetwork(kernel, routes, journeys, describeFrame, kindOf, moments, ownKindOf);
+  const network: Network = new Network(kernel, routes, journeys, describeFrame, kindOf, moments, ownKindOf);
 
   function sockets(): WorldSockets {
     return (worldSockets ??= new WorldSockets(kernel, routes, journeys, places));
@@ -195,5 +194,3 @@ export function createWorld(
   };
   return withSockets(world, sockets);
 }
-
-const withSockets = lazyProperty("sockets");

@@ -23,6 +23,7 @@ import {
 import { SHORT_MS, waitForEnd } from "./known-key.ts";
 import { isUpTo } from "./ttl-changes.ts";
 import { askHolders, changeSomewhere, heldIn } from "./peer-programs.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 const IMPORT = "import";
 const NEW = "new";
@@ -87,8 +88,7 @@ export function answerImports(cache: Cache): void {
   const begun = new Map<string, Promise<Answer>>();
   cache.onAsk(IMPORT, async (path) => {
     const name = path as string;
-    const importing = begun.get(name) ?? importHere(cache, name);
-    begun.set(name, importing);
+    const importing = memoized(begun, name, () => importHere(cache, name));
     return { ...(await importing) };
   });
 }

@@ -13,7 +13,7 @@ export const TIMES_MS = [3_600_000, 86_400_000, Number.POSITIVE_INFINITY] as con
 export const STALE_MS = 7_200_000;
 export const SHORT_MS = 40;
 /** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
-const SLOW = 1.25;
+export const SLOW = 1.25;
 /** The time after which a value with a TTL of `SHORT_MS` has expired on every machine. */
 export const OVER_MS = SHORT_MS * SLOW;
 

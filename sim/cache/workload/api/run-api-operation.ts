@@ -76,22 +76,10 @@ async function load(apiCall: ApiCall): Promise<void> {
 /** The API test operations that work even under a replication policy that can lose acknowledged writes. */
 const WITHOUT_PROMISES: ReadonlySet<string> = new Set<ApiName>(["ask", "load", "crowd"]);
 
-export type ApiRunFacts = Pick<
+/** What the run knows beforehand: the fields of `ApiCall` that do not come from the operation itself. */
+export type ApiRunFacts = Omit<
   ApiCall,
-  | "files"
-  | "policy"
-  | "isCalm"
-  | "isRegular"
-  | "isUndisturbed"
-  | "staleMsMax"
-  | "nearCopiesMax"
-  | "mayBeFlushed"
-  | "setBackMs"
-  | "mayHaveLostTombstones"
-  | "maySuspect"
-  | "mustSuspectAll"
-  | "fixedCluster"
-  | "mustHaveStarted"
+  "cache" | "clock" | "key" | "id" | "number" | "left" | "internalCheck"
 > & { readonly checksAccounting?: boolean };
 
 /** @throws Error if the cache returned a wrong result */

@@ -4,6 +4,7 @@ import { DEFAULT_TTL_MS, type Entry, type Namespace } from "../../../../src/inde
 import { API_NAMESPACE, type ApiCall, choiceOf, must } from "./api-call.ts";
 import { changeElsewhere } from "./peer-programs.ts";
 import { load, lookUpOrLoad } from "./load-methods.ts";
+import { SLOW } from "./known-key.ts";
 
 interface TtlCase extends Pick<ApiCall, "cache" | "clock" | "number" | "left"> {
   readonly part: Namespace;
@@ -18,8 +19,6 @@ const TURNS = 6;
 const SHORT_MS = 50;
 /** The duration of a load. It uses up part of `SHORT_MS`, because the TTL starts when the source is queried. */
 const LOAD_MS = 30;
-/** A safety factor for waiting, because a machine's clock may run up to 20% slow. */
-const SLOW = 1.25;
 
 /** Loads a value with a TTL of one hour and a stale period of another hour. Returns whether it was stored. */
 async function isLoaded({ part, key, left, number }: TtlCase): Promise<boolean> {

@@ -5,6 +5,7 @@ import { didYouMean } from "../../text/suggest.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data, RecordedOperation } from "./recorded-history.ts";
 import type { Piece } from "./split-lines.ts";
+import { memoized } from "../../kernel/collections.ts";
 
 /**
  * Our own history format: JSON Lines with one operation per line, in any order. Call and return times are in microseconds, and
@@ -46,12 +47,7 @@ export type HistoryItem = RecordedOperation | { readonly clockSkewMs: number };
 export async function* jsonlItems(lines: AsyncIterable<Piece>): AsyncGenerator<HistoryItem> {
   /** Interns strings, so that repeated process and function names share memory. */
   const texts = new Map<string, string>();
-  const same = (text: string): string => {
-    const known = texts.get(text);
-    if (known !== undefined) return known;
-    texts.set(text, text);
-    return text;
-  };
+  const same = (text: string): string => memoized(texts, text, () => text);
   let isFirst = true;
   for await (const piece of lines) {
     const value = parseLine(piece);

@@ -2,6 +2,7 @@ import { canonicalText } from "../models/call.ts";
 import { parseNumber } from "./exact-number.ts";
 import { excerpt, HistoryProblem } from "./history-problem.ts";
 import type { Data } from "./recorded-history.ts";
+import { keyText } from "./history-event.ts";
 
 /**
  * Parses EDN (https://github.com/edn-format/edn) to plain data. Keywords and symbols become strings without the colon, lists
@@ -279,7 +280,7 @@ class EdnReader {
     /** A set of the keys seen so far. It is built only for large maps, because searching a short array is faster. */
     let known: Set<string> | null = null;
     for (this.skipSpace(); text.charAt(this.at) !== "}"; this.skipSpace()) {
-      const name = nameOf(this.form(depth + 1));
+      const name = keyText(this.form(depth + 1));
       this.skipSpace();
       if (text.charAt(this.at) === "}") this.fail(`${excerpt(name)} has no value`);
       if (known === null ? names.includes(name) : known.has(name)) this.fail("duplicate key in a map", from);
@@ -369,10 +370,6 @@ class EdnReader {
 }
 
 const CUT_OFF = "cut off: the value is not complete";
-
-function nameOf(name: Data): string {
-  return typeof name === "string" ? name : JSON.stringify(name);
-}
 
 /** Sorts the members of a set so that equal sets become equal arrays: numbers by value, then the rest by canonical text. */
 function sortedMembers(members: readonly Data[]): Data[] {

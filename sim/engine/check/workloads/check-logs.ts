@@ -4,7 +4,7 @@ import { canonicalText } from "../models/call.ts";
 import { countUpTo } from "../register/sorted-search.ts";
 import { memoized, pushTo } from "../../kernel/collections.ts";
 import { type LogPart, type Message, readLogOperation } from "./read-log-operation.ts";
-import { createFindings, type Findings, type Guarantee } from "./workload.ts";
+import { createFindings, type Findings, type Guarantee, IN_THE_BEGINNING } from "./workload.ts";
 
 const ONE_LOG: Guarantee = {
   verdict: "one log for each key",
@@ -140,8 +140,7 @@ class LogChecker {
       const summary = `offset ${offset} of key ${key} has ${there.text} for T1 and ${text} for T2`;
       this.findings.forbid("inconsistent-offsets", summary, [there.operation, operation]);
     }
-    const places = placesOf.get(text) ?? new Map<number, Place>();
-    placesOf.set(text, places);
+    const places = memoized(placesOf, text, () => new Map());
     if (!places.has(offset) && places.size < Math.max(1, sent.length)) {
       places.set(offset, { offset, operation, isPolled: false });
     }
@@ -157,8 +156,7 @@ class LogChecker {
   /** Checks that a client's sends or polls advance through the log, and that its polls skip no message. */
   private checkOrder(operation: RecordedOperation, parts: readonly LogPart[], f: "send" | "poll"): void {
     const { positions, offsetsOf } = this;
-    const latest = positions[f].get(operation.process) ?? new Map<string, Position>();
-    positions[f].set(operation.process, latest);
+    const latest = memoized(positions[f], operation.process, () => new Map());
     for (const { key, offset } of parts
       .filter(({ isSend }) => isSend === (f === "send"))
       .flatMap(({ messages }) => messages)) {
@@ -216,15 +214,10 @@ function sentBefore(initial: Data): RecordedOperation {
     );
   }
   const polled: RecordedOperation = {
-    line: 0,
-    process: "in the beginning",
+    ...IN_THE_BEGINNING,
     f: "send",
-    key: null,
     input: [["poll", initial]],
-    output: null,
     result: "indeterminate",
-    callAt: -1,
-    returnAt: -1,
   };
   const messages = readLogOperation(polled).flatMap((part) => part.messages);
   return { ...polled, input: messages.map(({ key, offset, value }) => ["send", key, [offset, value]]) };

@@ -1,5 +1,6 @@
 import { excerpt, HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
+import { keyText } from "../formats/history-event.ts";
 
 export interface Message {
   readonly key: string;
@@ -46,9 +47,7 @@ export function readLogOperation({ f: name, result, input, output, line }: Recor
       const offset = placed === null ? null : offsetOf(placed[0] ?? null, line);
       return {
         isSend: true,
-        messages: [
-          { key: typeof key === "string" ? key : JSON.stringify(key), offset, value: placed?.[1] ?? sent },
-        ],
+        messages: [{ key: keyText(key), offset, value: placed?.[1] ?? sent }],
       };
     }
     const polled =

@@ -2,6 +2,7 @@ import { site, type Site } from "../../kernel/choices.ts";
 import type { Kernel } from "../../kernel/kernel.ts";
 import { type Claim, type ClaimKind, ClaimLedger, type ClaimsByKind } from "./claims.ts";
 import { Moments } from "../moments.ts";
+import { memoized } from "../../kernel/collections.ts";
 
 /**
  * The functions that the system's code calls at its hook points; `SystemHooks` explains each. The harness knows the points only
@@ -122,16 +123,11 @@ export function createHookBoard(
     sprung: sprungPoints,
     hooksOf(incarnation) {
       const sites = new Map<string, Site>();
-      const siteOf = (detour: string): Site => {
-        let known = sites.get(detour);
-        if (known === undefined) sites.set(detour, (known = site(`detour/${incarnation.id}/${detour}`)));
-        return known;
-      };
       return {
         maybe(detour) {
           const share = shares.size === 0 ? undefined : shares.get(detour);
           if (share === undefined || kernel.nowUs >= untilUs || !incarnation.isAlive) return false;
-          const place = siteOf(detour);
+          const place = memoized(sites, detour, () => site(`detour/${incarnation.id}/${detour}`));
           const { cause } = kernel;
           const ordinal = cause.nextOrdinal(DETOUR_PLACES + (place.hash & DETOUR_PLACE_MASK));
           const isTaken = kernel.chooser.quantile(place, cause, ordinal) >= 1 - share;
@@ -154,8 +150,7 @@ export function createHookBoard(
         },
         claim(kind, { group, position, value, incarnation: number }) {
           if (!incarnation.isAlive) return;
-          let ledger = claims.get(kind);
-          if (ledger === undefined) claims.set(kind, (ledger = new ClaimLedger()));
+          const ledger = memoized(claims, kind, () => new ClaimLedger());
           ledger.add({
             group,
             position,

@@ -45,44 +45,6 @@ export interface CrashOptions {
   readonly isSilent?: boolean | undefined;
 }
 
-export interface Machine extends Endpoint {
-  readonly incarnation: number;
-  readonly bootedAtUs: number;
-  /** When the latest incarnation is due to boot. */
-  readonly bootDueUs: number;
-  /** The number of actions that were dropped because their incarnation had ended. */
-  readonly ghostCount: number;
-  readonly processor: Processor;
-  readonly cpu: CpuMeter | null;
-  readonly hardware: HardwareClock;
-  readonly disk: SimulatedDisk;
-  /** @param release the release to run from now on; by default the previous one */
-  start(release?: string): void;
-  rename(): void;
-  /** Ends the incarnation of the machine. It always loses its memory. */
-  crash(options?: CrashOptions): void;
-  /**
-   * Ends the program, while the operating system runs on. The disk stays as it is. Connections are closed in
-   * order, unless they have unread data.
-   */
-  exit(): void;
-  /**
-   * Makes a background process of the system fail as soon as the machine is free. Does nothing if the machine
-   * does not run the process, or if the system has none.
-   *
-   * @param process null for any of them
-   * @throws RangeError if the system has processes, but none of this name
-   */
-  killProcess(process: string | null): void;
-  /** Runs a function as soon as the machine is free. Use it for work that comes from outside the machine. */
-  enter(work: () => void, costUs?: number): void;
-  /**
-   * How much of a time span the machine could use, in microseconds of its own monotonic clock. Time in which
-   * it was busy does not count.
-   */
-  ownTimeUs(fromUs: number, untilUs: number): number;
-}
-
 interface Incarnation extends ClockOwner {
   readonly id: string;
   isAlive: boolean;
@@ -91,7 +53,7 @@ interface Incarnation extends ClockOwner {
   crash(keepsDisk: boolean): void;
 }
 
-export interface MachineOptions {
+interface MachineOptions {
   readonly id: string;
   /** The number that tags this machine's events in the kernel, from 1. */
   readonly lane: number;
@@ -116,20 +78,18 @@ export interface MachineOptions {
   readonly createCpuMeter: CreateCpuMeter | null;
 }
 
-export function createMachine(kernel: Kernel, options: MachineOptions): Machine {
-  return new SimulatedMachine(kernel, options);
-}
-
 /** A class instead of a closure, so that the machines of all runs share one V8 hidden class; see `kernel.ts`. */
-class SimulatedMachine implements Machine {
+export class Machine implements Endpoint {
   readonly id: string;
   readonly lane: number;
   isUp = false;
   isDark = false;
   incarnation = 0;
   bootedAtUs = 0;
+  /** When the latest incarnation is due to boot. */
   bootDueUs = 0;
   reachableFromUs = 0;
+  /** The number of actions that were dropped because their incarnation had ended. */
   ghostCount = 0;
   readonly processor: Processor;
   readonly cpu: CpuMeter | null;
@@ -137,18 +97,11 @@ class SimulatedMachine implements Machine {
   /** Whether each later incarnation has a monotonic clock that begins at 0. */
   private readonly countsAnew: boolean;
   private readonly kernel: Kernel;
-  private readonly peers: readonly string[];
-  private readonly network: () => Network;
-  private readonly stillFromUs: number;
-  private readonly wallStartMs: number | undefined;
-  private readonly sockets: () => WorldSockets;
+  private readonly options: MachineOptions;
   /** The socket layer, or null while no program on this machine has used sockets. */
   private usedSockets: WorldSockets | null = null;
-  private readonly hooks: HookBoard;
-  private readonly observer: MachineObserver;
   private readonly randomSite: Site;
   private readonly killSite: Site;
-  private readonly createDisk: (host: DiskHost) => SimulatedDisk;
   private ownDisk: SimulatedDisk | null = null;
   private current: Incarnation | null = null;
   private release: string;
@@ -163,14 +116,7 @@ class SimulatedMachine implements Machine {
     this.kernel = kernel;
     this.id = id;
     this.lane = lane;
-    this.peers = options.peers;
-    this.network = options.network;
-    this.stillFromUs = options.stillFromUs;
-    this.wallStartMs = options.wallStartMs;
-    this.sockets = options.sockets;
-    this.hooks = options.hooks;
-    this.observer = options.observer;
-    this.createDisk = options.createDisk;
+    this.options = options;
     this.randomSite = site(`random/${id}`);
     this.killSite = site(`kill/${id}`);
     this.processor = options.createProcessor(kernel, id, lane);
@@ -181,7 +127,7 @@ class SimulatedMachine implements Machine {
 
   /** The disk is created lazily, because most systems use none. */
   get disk(): SimulatedDisk {
-    this.ownDisk ??= this.createDisk(this);
+    this.ownDisk ??= this.options.createDisk(this);
     return this.ownDisk;
   }
 
@@ -195,13 +141,16 @@ class SimulatedMachine implements Machine {
   }
 
   reset(peer: string): void {
-    if (this.processor.isFree) this.handleReset(peer);
-    else this.processor.enter(() => this.handleReset(peer));
+    const handle = (): void => this.guarded(() => this.current?.reset?.(peer));
+    if (this.processor.isFree) handle();
+    else this.processor.enter(handle);
   }
 
+  /** @param release the release to run from now on; by default the previous one */
   start(release = this.release): void {
     if (this.current !== null) return;
-    const { kernel, id, lane, observer } = this;
+    const { kernel, id, lane } = this;
+    const { observer } = this.options;
     this.release = release;
     this.isUp = true;
     this.isDark = false;
@@ -228,11 +177,7 @@ class SimulatedMachine implements Machine {
       this.bootedAtUs = kernel.nowUs;
       const { incarnation } = env;
       kernel.trace("machine.boot", id, { incarnation, ...(release !== PRESENT && { release }) });
-      try {
-        observer.boot(env);
-      } catch (error) {
-        this.reportError(error);
-      }
+      this.guarded(() => observer.boot(env));
     };
     const delayUs = observer.startDelayUs?.(id, this.incarnation) ?? 0;
     this.bootDueUs = kernel.nowUs + delayUs;
@@ -247,18 +192,23 @@ class SimulatedMachine implements Machine {
     this.kernel.trace("machine.rename", this.id, { name: laterName(this.id, ++this.nameCount) });
   }
 
+  /** Ends the incarnation of the machine. It always loses its memory. */
   crash({ keepsDisk = false, keepsKernel = false, isSilent = false }: CrashOptions = {}): void {
     this.endIncarnation("machine.crash", isSilent, () => {
       this.ownDisk?.crash(keepsDisk, keepsKernel);
-      if (!isSilent) this.network().announceCrash(this);
+      if (!isSilent) this.options.network().announceCrash(this);
       if (keepsKernel) this.usedSockets?.exit(this);
       else this.usedSockets?.crash(this, isSilent);
     });
   }
 
+  /**
+   * Ends the program, while the operating system runs on. The disk stays as it is. Connections are closed in
+   * order, unless they have unread data.
+   */
   exit(): void {
     this.endIncarnation("machine.exit", false, () => {
-      this.network().announceCrash(this);
+      this.options.network().announceCrash(this);
       this.usedSockets?.exit(this);
     });
   }
@@ -276,13 +226,21 @@ class SimulatedMachine implements Machine {
     this.cpu?.crash();
     this.stopCalculating();
     notifyPeers();
-    this.observer.crashed(id, incarnation);
+    this.options.observer.crashed(id, incarnation);
   }
 
+  /**
+   * Makes a background process of the system fail as soon as the machine is free. Does nothing if the machine
+   * does not run the process, or if the system has none.
+   *
+   * @param process null for any of them
+   * @throws RangeError if the system has processes, but none of this name
+   */
   killProcess(process: string | null): void {
     if (this.current === null) return;
     this.enter(() => {
-      const { kernel, id, observer } = this;
+      const { kernel, id } = this;
+      const { observer } = this.options;
       const names = observer.processes(id);
       if (names.length === 0) return;
       const chosen = Math.floor(kernel.chooser.quantile(this.killSite, kernel.cause, 0) * names.length);
@@ -296,6 +254,7 @@ class SimulatedMachine implements Machine {
     });
   }
 
+  /** Runs a function as soon as the machine is free. Use it for work that comes from outside the machine. */
   enter(work: () => void, costUs = 0): void {
     if (this.processor.isFree) {
       this.kernel.enterLane(this.lane);
@@ -303,6 +262,10 @@ class SimulatedMachine implements Machine {
     } else this.processor.enter(work, costUs);
   }
 
+  /**
+   * How much of a time span the machine could use, in microseconds of its own monotonic clock. Time in which
+   * it was busy does not count.
+   */
   ownTimeUs(fromUs: number, untilUs: number): number {
     const { hardware } = this;
     let ownUs = hardware.monoUsAt(untilUs) - hardware.monoUsAt(fromUs);
@@ -322,9 +285,9 @@ class SimulatedMachine implements Machine {
     }
   }
 
-  private handleReset(peer: string): void {
+  private guarded(work: () => void): void {
     try {
-      this.current?.reset?.(peer);
+      work();
     } catch (error) {
       this.reportError(error);
     }
@@ -333,7 +296,7 @@ class SimulatedMachine implements Machine {
   /** Reports an error that a callback of the system threw, so that it does not end the simulation. */
   private reportError(error: unknown): void {
     if (error instanceof MachineStopped) return;
-    this.observer.error(this.id, error);
+    this.options.observer.error(this.id, error);
   }
 
   private keepBusy(untilUs: number): void {
@@ -361,35 +324,32 @@ class SimulatedMachine implements Machine {
   }
 
   private socketsOf(current: Incarnation): SocketsPort {
-    this.usedSockets = this.sockets();
+    this.usedSockets = this.options.sockets();
     return this.usedSockets.portOf({
       endpoint: this,
       enter: (work) =>
         this.enter(() => {
-          try {
-            if (current.isAlive) work();
-          } catch (error) {
-            this.reportError(error);
-          }
+          if (current.isAlive) this.guarded(work);
         }),
     });
   }
 
   private environment(current: Incarnation, incarnation: number): MachineEnv {
-    const { kernel, id, lane, peers, network, observer, randomSite, release } = this;
+    const { kernel, id, lane, randomSite, release } = this;
+    const { peers, network, observer, hooks, stillFromUs, wallStartMs } = this.options;
     const diskPort = (): DiskPort => {
       const port = this.disk.port(current);
       return this.cpu?.paced(port) ?? port;
     };
     let socketsPort: SocketsPort | null = null;
     const sockets = (): SocketsPort => (socketsPort ??= this.socketsOf(current));
-    const timers = createMachineTimers(kernel, current, this.stillFromUs, this.wallStartMs);
+    const timers = createMachineTimers(kernel, current, stillFromUs, wallStartMs);
     const env: Omit<MachineEnv, "sockets" | "disk"> = {
       id,
       newName: this.nameCount === 1 ? undefined : laterName(id, this.nameCount),
       incarnation,
       release,
-      hooks: this.hooks.hooksOf(current),
+      hooks: hooks.hooksOf(current),
       clock: createMachineClock(timers, current),
       trueUs: () => kernel.nowUs,
       timers,

@@ -2,6 +2,7 @@ import type { Kernel } from "../../kernel/kernel.ts";
 import type { Endpoint } from "./link.ts";
 import type { NetworkPort } from "../machines/machine-env.ts";
 import { machineNamed } from "../machines/machine-names.ts";
+import { pushTo } from "../../kernel/collections.ts";
 
 interface Sent {
   readonly frame: Uint8Array;
@@ -51,17 +52,14 @@ export class CarriedFrames {
       ? kernel.trace("net.send", from, { to, message: this.describe(frame) })
       : -1;
     this.notes.sent(machine, frame);
-    const link = `${from}>${to}`;
-    const sent = this.underWay.get(link);
-    if (sent === undefined) this.underWay.set(link, [{ frame, event }]);
-    else sent.push({ frame, event });
+    pushTo(this.underWay, `${from}>${to}`, { frame, event });
   }
 
   /** @returns the same object that was sent, so that maps keyed by the frame still find it */
   private noteReceived(machine: Endpoint, from: string, frame: Uint8Array): Uint8Array {
     const { kernel } = this;
     const sent = this.underWay.get(`${from}>${machine.id}`) ?? [];
-    const place = sent.findIndex((each) => isSame(each.frame, frame));
+    const place = sent.findIndex((each) => Buffer.compare(each.frame, frame) === 0);
     // A connection keeps the order, so any earlier frame that has not arrived was lost with an earlier connection.
     const [own] = sent.splice(0, place + 1).slice(-1);
     if (kernel.isTracing) {
@@ -70,10 +68,4 @@ export class CarriedFrames {
     this.notes.arrived(machine, frame);
     return own?.frame ?? frame;
   }
-}
-
-function isSame(a: Uint8Array, b: Uint8Array): boolean {
-  if (a.length !== b.length) return false;
-  for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
-  return true;
 }

@@ -1,5 +1,5 @@
-import { type SimpleLatency, simpleQuantile } from "./latency-distribution.ts";
-import { SurvivalCurve } from "./survival-curve.ts";
+import { simpleQuantile } from "./latency-distribution.ts";
+import { SurvivalCurve, type WeightedLatency } from "./survival-curve.ts";
 
 /**
  * The quantile function of a weighted mixture of distributions. To choose a distribution first and then one
@@ -24,11 +24,6 @@ const ERROR_MAX = 1e-14;
 const STEPS_MAX = 200;
 /** Widens the bracket by more than the error of the parts' own quantile functions, so that it contains the solution. */
 const SLACK = 1e-8;
-
-export interface WeightedLatency {
-  readonly weight: number;
-  readonly model: SimpleLatency;
-}
 
 /** @returns milliseconds for a quantile in [0, 1) */
 export function mixtureQuantile(parts: readonly WeightedLatency[]): (quantile: number) => number {

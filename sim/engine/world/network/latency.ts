@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { delayMs, simpleLatencySchemas, simpleQuantile } from "./latency-distribution.ts";
 import { mixtureQuantile } from "./latency-mixture.ts";
+import { countWhile } from "../../kernel/collections.ts";
 
 /**
  * How long a message takes one way. Each model is an increasing function of one quantile, so quantile 0
@@ -60,29 +61,21 @@ export function latencySampler(model: LatencyModel): LatencySampler {
   }
 }
 
+type Point = readonly [quantile: number, ms: number];
+
 /**
  * A distribution that is given by measured points, with linear interpolation.
  *
  * @param points quantiles with their delays in milliseconds; quantiles rise from 0 to 1, delays never fall
  * @returns milliseconds for a quantile in [0, 1)
  */
-function tableQuantile(
-  points: readonly (readonly [quantile: number, ms: number])[],
-): (quantile: number) => number {
-  const quantiles = Float64Array.from(points, ([quantile]) => quantile);
-  const delaysMs = Float64Array.from(points, ([, ms]) => ms);
+function tableQuantile(points: readonly Point[]): LatencySampler {
   return (quantile) => {
-    let low = 0;
-    let high = quantiles.length - 1;
-    while (high - low > 1) {
-      const middle = (low + high) >>> 1;
-      if ((quantiles[middle] as number) <= quantile) low = middle;
-      else high = middle;
-    }
-    const from = quantiles[low] as number;
-    const fromMs = delaysMs[low] as number;
-    const toMs = delaysMs[high] as number;
-    const share = (quantile - from) / ((quantiles[high] as number) - from);
+    const next = countWhile(points, ([each]) => each <= quantile);
+    const high = Math.min(Math.max(1, next), points.length - 1);
+    const [from, fromMs] = points[high - 1] as Point;
+    const [to, toMs] = points[high] as Point;
+    const share = (quantile - from) / (to - from);
     // Clamp the result, because floating-point rounding could make it exceed `toMs`.
     return Math.min(toMs, fromMs + share * (toMs - fromMs));
   };

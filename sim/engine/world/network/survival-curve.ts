@@ -1,8 +1,7 @@
 import { logNormalParameters, type SimpleLatency } from "./latency-distribution.ts";
 import { normalDensity, normalTail } from "./normal.ts";
 
-export interface NormalizedPart {
-  /** The probability of this part. The weights of all parts add up to 1. */
+export interface WeightedLatency {
   readonly weight: number;
   readonly model: SimpleLatency;
 }
@@ -48,19 +47,16 @@ interface Pareto {
 export class SurvivalCurve {
   /** Where the curve has steps. Everywhere else it is continuous. */
   readonly steps: readonly Step[];
-  private readonly uniforms: readonly Uniform[];
-  private readonly exponentials: readonly Exponential[];
-  private readonly logNormals: readonly LogNormal[];
-  private readonly paretos: readonly Pareto[];
+  private readonly uniforms: Uniform[] = [];
+  private readonly exponentials: Exponential[] = [];
+  private readonly logNormals: LogNormal[] = [];
+  private readonly paretos: Pareto[] = [];
   private readonly needsLog: boolean;
   private lastDensity = 0;
 
-  constructor(parts: readonly NormalizedPart[]) {
+  /** @param parts each with its probability as its weight, so that the weights add up to 1 */
+  constructor(parts: readonly WeightedLatency[]) {
     const stepWeights = new Map<number, number>();
-    const uniforms: Uniform[] = [];
-    const exponentials: Exponential[] = [];
-    const logNormals: LogNormal[] = [];
-    const paretos: Pareto[] = [];
     const addStep = (ms: number, weight: number): void => {
       stepWeights.set(ms, (stepWeights.get(ms) ?? 0) + weight);
     };
@@ -71,31 +67,32 @@ export class SurvivalCurve {
           break;
         case "uniform":
           if (model.minMs === model.maxMs) addStep(model.minMs, weight);
-          else uniforms.push({ weight, minMs: model.minMs, maxMs: model.maxMs });
+          else this.uniforms.push({ weight, minMs: model.minMs, maxMs: model.maxMs });
           break;
         case "exponential": {
           const scaleMs = model.meanMs - model.minMs;
           if (scaleMs === 0) addStep(model.minMs, weight);
-          else exponentials.push({ weight, minMs: model.minMs, scaleMs });
+          else this.exponentials.push({ weight, minMs: model.minMs, scaleMs });
           break;
         }
         case "lognormal": {
           const { mu, sigma } = logNormalParameters(model.medianMs, model.p99Ms);
           if (sigma === 0) addStep(model.medianMs, weight);
-          else logNormals.push({ weight, mu, sigma });
+          else this.logNormals.push({ weight, mu, sigma });
           break;
         }
         case "pareto":
-          paretos.push({ weight, minMs: model.minMs, logMin: Math.log(model.minMs), shape: model.shape });
+          this.paretos.push({
+            weight,
+            minMs: model.minMs,
+            logMin: Math.log(model.minMs),
+            shape: model.shape,
+          });
           break;
       }
     }
     this.steps = [...stepWeights].map(([ms, weight]) => ({ ms, weight }));
-    this.uniforms = uniforms;
-    this.exponentials = exponentials;
-    this.logNormals = logNormals;
-    this.paretos = paretos;
-    this.needsLog = logNormals.length + paretos.length > 0;
+    this.needsLog = this.logNormals.length + this.paretos.length > 0;
   }
 
   /** The probability density per millisecond at the delay last passed to `at`, ignoring point masses. */

@@ -36,17 +36,6 @@ export interface QueueWait {
   isRejected: boolean;
 }
 
-export interface Origin {
-  /** Submits a query, and returns a function that abandons it. */
-  submit(query: Query): () => void;
-  impose(fault: object, impairment: Impairment): void;
-  lift(fault: object): void;
-  /** When each query arrived, including the rejected ones. */
-  readonly arrivalsUs: readonly number[];
-  readonly waits: readonly QueueWait[];
-  levels(): { readonly running: number; readonly queued: number };
-}
-
 interface Job {
   readonly query: Query;
   readonly cause: Cause;
@@ -66,16 +55,8 @@ interface Job {
 const LATENESS_SHARE = 0.02;
 const POLL_US_MAX = 100_000;
 
-export function createOrigin(
-  kernel: Kernel,
-  settings: OriginSettings,
-  draw: Draw,
-  sampling?: OriginSampling,
-): Origin {
-  return new SimulatedOrigin(kernel, settings, draw, sampling);
-}
-
-class SimulatedOrigin implements Origin {
+export class Origin {
+  /** When each query arrived, including the rejected ones. */
   readonly arrivalsUs: number[] = [];
   readonly waits: QueueWait[] = [];
   private readonly kernel: Kernel;
@@ -104,6 +85,7 @@ class SimulatedOrigin implements Origin {
     this.serviceMs = latencySampler(settings.serviceTime);
   }
 
+  /** Submits a query, and returns a function that abandons it. */
   submit(query: Query): () => void {
     const { kernel, traffic, running, queued } = this;
     const { concurrency, queueMax = Infinity } = this.settings;

@@ -2,12 +2,10 @@ import type { Cause } from "../../kernel/cause.ts";
 import { site, type Site } from "../../kernel/choices.ts";
 import type { Scheduled } from "../../kernel/kernel.ts";
 import { mixInt } from "../../kernel/mix.ts";
-import type { Corruption } from "../network/corruption.ts";
 import { type Link, linkLabel } from "../network/link.ts";
 import { isHolding, type MessageHold } from "../network/message-hold.ts";
 import { ARRIVALS } from "../network/transit.ts";
 import { countOf, isCounted } from "./counted-bytes.ts";
-import type { SocketImpairments } from "./impairments.ts";
 import { InOrder, type Numbered, type Piece } from "./in-order.ts";
 import type { Passage } from "./passage.ts";
 import { type Packet, RESEND_US, RESEND_US_MAX, type Wire } from "./wire.ts";
@@ -47,8 +45,6 @@ export class Flow {
   private readonly from: FlowEnd;
   private readonly to: FlowEnd;
   private readonly passage: Passage;
-  private readonly corruption: Corruption;
-  private readonly impairments: SocketImpairments;
   private readonly cutSite: Site;
   private readonly breakSite: Site;
   private isOver = false;
@@ -70,24 +66,13 @@ export class Flow {
   private resendUs = RESEND_US;
   private silentSinceUs = 0;
 
-  constructor(
-    wire: Wire,
-    there: Link,
-    back: Link,
-    from: FlowEnd,
-    to: FlowEnd,
-    passage: Passage,
-    corruption: Corruption,
-    impairments: SocketImpairments,
-  ) {
+  constructor(wire: Wire, there: Link, back: Link, from: FlowEnd, to: FlowEnd, passage: Passage) {
     this.wire = wire;
     this.there = there;
     this.back = back;
     this.from = from;
     this.to = to;
     this.passage = passage;
-    this.corruption = corruption;
-    this.impairments = impairments;
     this.arrivals = new InOrder(wire.kernel, there.to.lane + ARRIVALS, to);
     const label = linkLabel(there.from, there.to);
     this.cutSite = site(`${label}/cut`);
@@ -166,11 +151,11 @@ export class Flow {
    * bytes.
    */
   private isBrokenBy(bytes: Uint8Array, cause: Cause, ordinal: number): boolean {
-    const share = this.isDoomed ? 1 : this.impairments.breaks(this.there.from.id, this.there.to.id);
+    const share = this.isDoomed ? 1 : this.wire.impairments.breaks(this.there.from.id, this.there.to.id);
     if (share <= 0) return false;
     const quantile = this.isDoomed ? 0 : this.wire.kernel.chooser.quantile(this.breakSite, cause, ordinal);
     if (quantile < 1 - share) return false;
-    if (!this.isDoomed) this.impairments.noteBreak(this.there.from.id, this.there.to.id);
+    if (!this.isDoomed) this.wire.impairments.noteBreak(this.there.from.id, this.there.to.id);
     const left = Math.floor(((quantile - 1 + share) / share) * bytes.length);
     if (left > 0) this.dispatch(bytes.subarray(0, left), cause, ordinal);
     this.breakOff();
@@ -200,7 +185,8 @@ export class Flow {
         if (!this.isOver) this.carry(segment);
       },
     };
-    const sent = typeof piece === "string" ? piece : this.corruption.pass(this.there, piece, cause, ordinal);
+    const sent =
+      typeof piece === "string" ? piece : this.wire.corruption.pass(this.there, piece, cause, ordinal);
     const segment: Segment = {
       number: this.sentCount++,
       cause,
@@ -217,8 +203,8 @@ export class Flow {
 
   /** Whether the middlebox between the two sides still knows the connection, and lets a packet through. */
   private passes(): boolean {
-    const { passage, there, impairments } = this;
-    const { kernel } = this.wire;
+    const { passage, there } = this;
+    const { kernel, impairments } = this.wire;
     if (passage.isForgotten) return false;
     passage.use(kernel.nowUs, impairments.idleUsMax(there.from.id, there.to.id));
     if (passage.isForgotten && kernel.isTracing)

@@ -3,6 +3,7 @@ import type { Kernel } from "../../kernel/kernel.ts";
 import type { Endpoint } from "../network/link.ts";
 import { ANYWHERE, machinesAt, type Places } from "../network/places.ts";
 import type { SocketProblem } from "./port.ts";
+import { memoized } from "../../kernel/collections.ts";
 
 export interface NamingImpairment {
   /** Probability that a look-up fails, after the longest time that it may take. */
@@ -183,12 +184,10 @@ export class Names {
   }
 
   private sitesOf({ id }: Endpoint) {
-    let sites = this.sites.get(id);
-    if (sites === undefined) {
-      sites = { delay: site(`name/${id}/delay`), failure: site(`name/${id}/failure`) };
-      this.sites.set(id, sites);
-    }
-    return sites;
+    return memoized(this.sites, id, () => ({
+      delay: site(`name/${id}/delay`),
+      failure: site(`name/${id}/failure`),
+    }));
   }
 }
 

@@ -1,18 +1,18 @@
 import type { Kernel } from "../../kernel/kernel.ts";
-import { Corruption } from "../network/corruption.ts";
 import type { Journeys } from "../network/journeys.ts";
 import type { Endpoint } from "../network/link.ts";
 import type { Places } from "../network/places.ts";
 import type { Routes } from "../network/routes.ts";
 import { DeadEnds } from "./dead-ends.ts";
 import { Flow } from "./flow.ts";
-import { type SocketImpairment, SocketImpairments } from "./impairments.ts";
+import type { SocketImpairment } from "./impairments.ts";
 import { Names } from "./names.ts";
 import type { ConnectOptions, Socket, SocketAddress, SocketProblem, SocketsPort } from "./port.ts";
 import { Passage } from "./passage.ts";
 import { Ports } from "./ports.ts";
 import { SimulatedSocket, type SocketHost } from "./socket.ts";
 import { Wire } from "./wire.ts";
+import { memoized } from "../../kernel/collections.ts";
 
 /** The round-trip time to a host that is not part of the run. */
 const STRANGER_US = 1000;
@@ -29,8 +29,6 @@ export class WorldSockets {
   private readonly kernel: Kernel;
   private readonly routes: Routes;
   readonly wire: Wire;
-  private readonly corruption: Corruption;
-  private readonly impairments = new SocketImpairments();
   private readonly ports: Ports;
   private readonly open = new Map<Endpoint, Set<SimulatedSocket>>();
   /** Connections that an operating system has accepted but not handed to a program, because of an `accept-only` fault. */
@@ -42,17 +40,16 @@ export class WorldSockets {
     this.names = new Names(kernel, routes.endpoints, places);
     this.ports = new Ports(kernel, this.names);
     this.wire = new Wire(kernel, routes, journeys);
-    this.corruption = new Corruption(kernel);
   }
 
   impose(owner: object, impairment: SocketImpairment): void {
-    this.impairments.impose(owner, impairment);
+    this.wire.impairments.impose(owner, impairment);
   }
 
   lift(owner: object): void {
-    this.impairments.lift(owner);
+    this.wire.impairments.lift(owner);
     for (const socket of this.unanswered) {
-      if (!this.impairments.isUnanswered(this.nameAt(socket), socket.host.endpoint.id)) socket.reset();
+      if (!this.wire.impairments.isUnanswered(this.nameAt(socket), socket.host.endpoint.id)) socket.reset();
     }
   }
 
@@ -130,7 +127,7 @@ export class WorldSockets {
 
   /** Whether a fault that breaks connections while they send has broken one. */
   wasBrokenBy(owner: object): boolean {
-    return this.impairments.breakers.has(owner);
+    return this.wire.impairments.breakers.has(owner);
   }
 
   /** Drops a crashed machine's connections. Peers get a reset unless `isSilent`. */
@@ -237,7 +234,7 @@ export class WorldSockets {
       server.reset();
       return;
     }
-    if (this.impairments.isUnanswered(from, host.endpoint.id)) {
+    if (this.wire.impairments.isUnanswered(from, host.endpoint.id)) {
       this.unanswered.add(server);
       return;
     }
@@ -248,20 +245,19 @@ export class WorldSockets {
   private flow(from: SimulatedSocket, to: SimulatedSocket, passage: Passage): Flow {
     const there = this.routes.between(from.host.endpoint, to.host.endpoint.id);
     const back = this.routes.between(to.host.endpoint, from.host.endpoint.id);
-    return new Flow(this.wire, there, back, from, to, passage, this.corruption, this.impairments);
+    return new Flow(this.wire, there, back, from, to, passage);
   }
 
   private socket(host: SocketHost, local: SocketAddress, remote: SocketAddress): SimulatedSocket {
     const { endpoint } = host;
-    const sockets = this.open.get(endpoint) ?? new Set<SimulatedSocket>();
-    this.open.set(endpoint, sockets);
+    const sockets = memoized(this.open, endpoint, () => new Set());
     const socket: SimulatedSocket = new SimulatedSocket({
       wire: this.wire,
       host,
       local,
       remote,
       isReachable: () => this.names.isAnswering(endpoint, local.address),
-      readBytesPerSecond: () => this.impairments.readBytesPerSecond(this.nameAt(socket), endpoint.id),
+      readBytesPerSecond: () => this.wire.impairments.readBytesPerSecond(this.nameAt(socket), endpoint.id),
       greeted: () => this.accept(socket),
       lost: (problem) => {
         if (this.kernel.isTracing) {

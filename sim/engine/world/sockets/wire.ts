@@ -6,6 +6,8 @@ import { jitterUsOf, type Link, otherSitesOf } from "../network/link.ts";
 import { isHolding, type MessageHold } from "../network/message-hold.ts";
 import type { Routes } from "../network/routes.ts";
 import { ARRIVALS } from "../network/transit.ts";
+import { Corruption } from "../network/corruption.ts";
+import { SocketImpairments } from "./impairments.ts";
 
 /** A TCP segment in flight. Either `arrive` or `lose` is called for it. */
 export interface Packet {
@@ -52,6 +54,8 @@ const LOSSES_MAX = 10;
 export class Wire {
   readonly kernel: Kernel;
   readonly routes: Routes;
+  readonly corruption: Corruption;
+  readonly impairments = new SocketImpairments();
   /** Whether one read returns several waiting writes. Only scripts set this, so that saved plans replay unchanged. */
   mergesReads = false;
   private readonly journeys: Journeys | null;
@@ -59,6 +63,7 @@ export class Wire {
   constructor(kernel: Kernel, routes: Routes, journeys: Journeys | null) {
     this.kernel = kernel;
     this.routes = routes;
+    this.corruption = new Corruption(kernel);
     this.journeys = journeys;
   }
 
