@@ -48,10 +48,15 @@ export function printLines(stream: Stream, lines: readonly string[]): void {
   }
 }
 
-/** Returns a context that discards standard output, so that human-readable text stays out of a command's JSON. */
-export function withoutStdout(context: CliContext): CliContext {
-  const stdout = new Writable({ write: (_chunk, _encoding, done) => done() });
-  return { ...context, process: Object.create(context.process, { stdout: { value: stdout } }) };
+/** Prints one line that may contain text from the user, with unprintable characters escaped. */
+export function printText(stream: Stream, text: string): void {
+  printLines(stream, [visible(text)]);
+}
+
+/** Returns a context that discards an output stream, for example to keep human-readable text out of a command's JSON. */
+export function silencing(stream: "stdout" | "stderr", context: CliContext): CliContext {
+  const sink = new Writable({ write: (_chunk, _encoding, done) => done() });
+  return { ...context, process: Object.create(context.process, { [stream]: { value: sink } }) };
 }
 
 /** The notes about systems that the current command has already printed, to avoid repeating them. */

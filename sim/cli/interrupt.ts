@@ -1,10 +1,12 @@
 import { EXIT, type ExitCode } from "./exit-code.ts";
+import { createStatusLine, type StatusLine } from "./status-line.ts";
+import type { CliContext } from "./context.ts";
 
 export interface Interrupt {
   readonly signal: AbortSignal;
   /** The exit code to use after an interruption, or null if there has been none. */
   readonly exitCode: ExitCode | null;
-  release(): void;
+  readonly release: () => void;
 }
 
 /**
@@ -39,4 +41,20 @@ export function catchInterrupt(
     },
     release,
   };
+}
+
+/** Begins work that shows its progress on stderr and stops at Ctrl-C. `release` also erases the status line. */
+export function beginWork(
+  { process, takeOver }: CliContext,
+  logs?: Parameters<typeof createStatusLine>[1],
+): Interrupt & StatusLine {
+  const interrupt = catchInterrupt(process, takeOver);
+  const status = createStatusLine(process.stderr, logs);
+  const restoreSignals = interrupt.release;
+  return Object.assign(interrupt, status, {
+    release() {
+      status.clear();
+      restoreSignals();
+    },
+  });
 }

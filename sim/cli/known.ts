@@ -7,12 +7,12 @@ import {
   subjectProblem,
 } from "../engine/contract/subject-text.ts";
 import { readScenario } from "../engine/plan/load/load-file.ts";
-import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import type { Job } from "../engine/registry/job.ts";
 import { type Registry, namesFor, namesOf } from "../engine/registry/registry.ts";
 import { invariants, loaders, systems } from "./library/systems.ts";
 import { problemLines, UsageError } from "./usage-error.ts";
+import { unknownName } from "../engine/text/suggest.ts";
 
 export const registry: Registry = { systems, invariants, loaders };
 
@@ -62,6 +62,5 @@ export function subjectProblems(place: string, policy: string, replication: numb
   if (problem !== null) return [visible(`${place}: ${problem}`)];
   const name = subjectBaseName(policy);
   if (isSubjectFile(name) || policyNames.some((known) => isSameSubject(known, name))) return [];
-  const meant = didYouMean(name, policyNames);
-  return [visible(`${place}: expected ${oneOf("policies", policyNames)}, got "${name}"${meant}`)];
+  return [visible(`${place}: ${unknownName("policies", name, policyNames)}`)];
 }

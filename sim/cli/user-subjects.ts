@@ -5,7 +5,6 @@ import { subjectBaseName } from "../engine/contract/subject-text.ts";
 import { InvariantFileError, isInvariantFile } from "../engine/contract/invariant-file.ts";
 import { isSubjectFile, SubjectFileError, systemFileOf } from "../engine/contract/subject-file.ts";
 import { ReleaseError, type Releases } from "../engine/contract/release.ts";
-import { didYouMean, oneOf } from "../engine/text/suggest.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { shippedFile } from "../engine/files/shipped-files.ts";
 import { findSubject, type Registry } from "../engine/registry/registry.ts";
@@ -19,6 +18,7 @@ import { withLoaded } from "../engine/registry/loaded-releases.ts";
 import { printedNotes } from "./context.ts";
 import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
+import { unknownName } from "../engine/text/suggest.ts";
 
 /**
  * Lists the variants of a system file that are to be tested, as `file#variant`: the named variants, or all of them if none is
@@ -48,7 +48,7 @@ export async function systemSubjects(
     const expected =
       names.length === 0
         ? `it has no variants: leave out "${variant}"`
-        : `expected ${oneOf("variants", names)}, got "${variant}"${didYouMean(variant, names)}`;
+        : unknownName("variants", variant, names);
     throw new UsageError(`--system ${file}: ${expected}`);
   });
 }

@@ -34,9 +34,14 @@ export async function tryWrite(path: string, content: FileContent, advice = ""):
 
 /** Creates a folder if needed. Throws a UsageError if that fails. */
 export function requireWritableFolder(folder: string): void {
+  writeOrThrow(folder, () => makeFolder(folder));
+}
+
+/** Calls `write`, and turns its error into a UsageError about `path`. */
+export function writeOrThrow(path: string, write: () => void): void {
   try {
-    makeFolder(folder);
+    write();
   } catch (error) {
-    throw new UsageError(writeProblem(folder, error));
+    throw new UsageError(writeProblem(path, error));
   }
 }

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 // oxlint-disable-next-line no-restricted-imports -- A copied machine file must keep its secrets, and is no output.
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { dirname, join, relative, resolve, sep } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { overrideFlags, subjectFlags } from "../../campaign/report/text/command-line.ts";
 import type { CampaignDocument, DocumentRow } from "../../campaign/search/document/document.ts";
@@ -11,7 +11,7 @@ import { DocumentError, readDocument } from "../../campaign/search/document/load
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { packageFile } from "../../engine/files/package-files.ts";
 import { isShippedScenario } from "../../engine/files/shipped-files.ts";
-import { foldersAbove, repositoryRoot } from "./checkout.ts";
+import { foldersAbove, repositoryRoot, isInside } from "./checkout.ts";
 
 /** One of the two checkouts being compared: the change or its base commit. */
 export interface ComparedCheckout {
@@ -47,9 +47,6 @@ export function baseSide(cwd: string, base: string): ComparedCheckout {
     ? ownSide(folder)
     : { folder, bin };
 }
-
-export const isInside = (folder: string, path: string): boolean =>
-  `${path}${sep}`.startsWith(`${folder}${sep}`);
 
 function installedIn(folders: readonly string[]): string | undefined {
   return folders

@@ -12,8 +12,8 @@ import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts"
 import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
 import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
 import { knownNames } from "../known.ts";
-import { isInside, scenarioWord } from "./base-checkout.ts";
-import { foldersAbove, repositoryRoot } from "./checkout.ts";
+import { scenarioWord } from "./base-checkout.ts";
+import { foldersAbove, repositoryRoot, isInside } from "./checkout.ts";
 
 const SETTINGS = ["config", "cache", "cluster", "timing", "thresholds", "application"];
 

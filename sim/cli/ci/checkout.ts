@@ -30,3 +30,6 @@ export function checkoutAt(cwd: string): Checkout {
     },
   };
 }
+
+export const isInside = (folder: string, path: string): boolean =>
+  `${path}${sep}`.startsWith(`${folder}${sep}`);

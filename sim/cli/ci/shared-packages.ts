@@ -1,8 +1,7 @@
 /** Detects a base checkout that links to the change's `node_modules`. It might run the change's code, and so share its bugs. */
 import { existsSync, readdirSync, readFileSync, realpathSync } from "node:fs";
 import { join, relative, resolve, sep } from "node:path";
-import { isInside } from "./base-checkout.ts";
-import { foldersAbove, repositoryRoot } from "./checkout.ts";
+import { foldersAbove, repositoryRoot, isInside } from "./checkout.ts";
 
 const LOCKFILES = ["package-lock.json", "npm-shrinkwrap.json", "pnpm-lock.yaml", "yarn.lock", "bun.lock"];
 

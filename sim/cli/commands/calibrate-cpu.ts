@@ -8,17 +8,16 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import { subjectBaseName } from "../../engine/contract/subject-text.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { calibratedName } from "../../engine/plan/scenario/calibration.ts";
-import { type CliContext, printLines } from "../context.ts";
+import { type CliContext, printLines, printText } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { soundPolicies, subjectProblems } from "../known.ts";
 import type { CalibrateFlags } from "../routes/calibrate.ts";
-import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { registryFor, subjectPath } from "../user-subjects.ts";
-import { requireWritableFolder, tryWrite, writeProblem } from "../write-problem.ts";
+import { requireWritableFolder, tryWrite, writeOrThrow } from "../write-problem.ts";
 import { readCalibration } from "../../engine/files/read-calibration.ts";
 import { saysDiskIsFull } from "../../engine/files/full-disk.ts";
+import { beginWork } from "../interrupt.ts";
 
 const REPLICAS = 3;
 
@@ -37,14 +36,15 @@ export async function calibrateCpuCosts(
   const path = resolve(cwd, file);
   requireWritableFolder(dirname(path));
   requireReplaceable(file, path);
-  for (const each of [dirname(path), folder]) requireAccess(each);
+  // The trailing slash makes the check fail if the path is a regular file.
+  for (const each of [dirname(path), folder])
+    writeOrThrow(each, () => accessSync(`${each}/`, constants.W_OK));
 
-  const interrupt = catchInterrupt(context.process, context.takeOver);
-  const status = createStatusLine(stderr, "at once");
+  const work = beginWork(context, "at once");
   try {
-    const onProgress = (text: string): void => status.show(visible(text));
-    const calibrated = await calibrateCpu(system, policies, { folder, signal: interrupt.signal, onProgress });
-    status.clear();
+    const onProgress = (text: string): void => work.show(visible(text));
+    const calibrated = await calibrateCpu(system, policies, { folder, signal: work.signal, onProgress });
+    work.clear();
     printLines(stdout, accuracyLines(calibrated));
     const unwritten = await tryWrite(path, `${JSON.stringify(calibrated.calibration, null, 2)}\n`);
     if (unwritten.length > 0) throw new UsageError(unwritten);
@@ -54,20 +54,19 @@ export async function calibrateCpuCosts(
     ]);
     return EXIT.ok;
   } catch (error) {
-    status.clear();
+    work.clear();
     if (saysDiskIsFull(String(error)))
       throw new UsageError(
         `the disk of ${folder} is full: make room, or give another --folder; ${file} was not written`,
       );
-    if (interrupt.exitCode === null && !(error instanceof CalibrationError)) throw error;
-    printLines(stderr, [
-      visible(
-        `${interrupt.exitCode === null ? (error as Error).message : "interrupted"}; ${file} was not written`,
-      ),
-    ]);
-    return interrupt.exitCode ?? EXIT.violation;
+    if (work.exitCode === null && !(error instanceof CalibrationError)) throw error;
+    printText(
+      stderr,
+      `${work.exitCode === null ? (error as Error).message : "interrupted"}; ${file} was not written`,
+    );
+    return work.exitCode ?? EXIT.violation;
   } finally {
-    interrupt.release();
+    work.release();
   }
 }
 
@@ -76,18 +75,14 @@ async function cacheWith(policies: readonly string[]): Promise<System> {
   for (const policy of policies) {
     if (!cache.policies.some(({ name }) => name === subjectBaseName(policy)))
       throw new UsageError(
-        visible(
-          `--policy ${policy}: this is a system, not a policy; only policies of the cache can be calibrated`,
-        ),
+        `--policy ${policy}: this is a system, not a policy; only policies of the cache can be calibrated`,
       );
     const twin = policies.find(
       (other) => other !== policy && calibratedName(other) === calibratedName(policy),
     );
     if (twin !== undefined)
       throw new UsageError(
-        visible(
-          `--policy ${policy} and ${twin}: a calibration identifies policies by file name, so rename one`,
-        ),
+        `--policy ${policy} and ${twin}: a calibration identifies policies by file name, so rename one`,
       );
   }
   return cache;
@@ -97,20 +92,9 @@ async function cacheWith(policies: readonly string[]): Promise<System> {
 function requireReplaceable(file: string, path: string): void {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isDirectory() === true)
-    throw new UsageError(visible(`--cpu ${file}: a directory: expected the file to write`));
+    throw new UsageError(`--cpu ${file}: a directory: expected the file to write`);
   if (found?.isFile() === true && found.size > 0 && !readCalibration(path).ok)
     throw new UsageError(
-      visible(
-        `--cpu ${file}: this file is not a calibration, and would be overwritten: name another one, or remove it`,
-      ),
+      `--cpu ${file}: this file is not a calibration, and would be overwritten: name another one, or remove it`,
     );
-}
-
-function requireAccess(folder: string): void {
-  try {
-    // The trailing slash makes the check fail if the path is a regular file.
-    accessSync(`${folder}/`, constants.W_OK);
-  } catch (error) {
-    throw new UsageError(writeProblem(folder, error));
-  }
 }

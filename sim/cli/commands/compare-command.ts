@@ -7,18 +7,15 @@ import { compareAll, type CompareTask, tallyDifferences } from "../../experiment
 import { type BuildDifference, DIFFERENCE_KINDS } from "../../experiments/compare/difference.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Release, releaseText } from "../../engine/contract/release.ts";
-import { packageFile, packageVersion } from "../../engine/files/package-files.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 import { renderCompared } from "../../experiments/report/compared-table.ts";
 import { commandLine, overrideFlags, subjectFlags } from "../../campaign/report/text/command-line.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
+import { type CliContext, pageFor, printLines, toAction, printText } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { policies } from "../known.ts";
 import type { CompareFlags } from "../routes/compare.ts";
-import { createStatusLine } from "../status-line.ts";
 import { SEEDS_USUAL } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
 import { pathFrom, registryFor } from "../user-subjects.ts";
@@ -30,6 +27,8 @@ import { replayWithinMemory } from "../watch-replay.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 import { scenarioOperationCount } from "../../engine/plan/arrivals.ts";
+import { beginWork } from "../interrupt.ts";
+import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 /** The default seeds when every scenario is compared under every policy. */
 const SEEDS_OF_ALL: SeedRange = { first: 1, last: 1 };
@@ -41,7 +40,7 @@ async function compareBuilds(
   earlier: string,
   ...words: string[]
 ): Promise<ExitCode> {
-  const { process, takeOver } = context;
+  const { process } = context;
   const { stdout, stderr } = process;
   const path = pathFrom(earlier, process.cwd());
   const before = buildAt(path);
@@ -57,11 +56,10 @@ async function compareBuilds(
   const jobs = all.filter(({ policy }) => !missing.has(policy));
   printLines(stderr, problems);
   const page = pageFor(stdout, process.env);
-  printLines(stdout, [visible(`before: ${path}${isFile(path) ? "" : `, ${releaseText(before)}`}`)]);
+  printText(stdout, `before: ${path}${isFile(path) ? "" : `, ${releaseText(before)}`}`);
 
   const threads = startWorkers<CompareTask, BuildDifference | null>(flags.workers);
-  const interrupt = catchInterrupt(process, takeOver);
-  const status = createStatusLine(stderr);
+  const work = beginWork(context);
   try {
     const compared = await compareAll(jobs, {
       threads,
@@ -70,10 +68,10 @@ async function compareBuilds(
       limitMs:
         flags.runLimit ??
         defaultRunLimitMs(Math.max(...jobs.map(({ scenario }) => scenarioOperationCount(scenario)))),
-      signal: interrupt.signal,
-      onProgress: (done, total) => status.show(`${done} of ${total} runs compared`),
+      signal: work.signal,
+      onProgress: (done, total) => work.show(`${done} of ${total} runs compared`),
     });
-    status.clear();
+    work.clear();
     const rows = tallyDifferences(jobs, compared);
     const commandOf = (job: FileJob, seed: number): string =>
       commandLine(
@@ -85,7 +83,7 @@ async function compareBuilds(
       );
     const isPartial = compared.length < jobs.length * countSeeds(seeds);
     printLines(stdout, renderCompared(rows, { commandOf, isPartial }, page));
-    if (interrupt.exitCode !== null) return interrupt.exitCode;
+    if (work.exitCode !== null) return work.exitCode;
     const [only, ...others] = compared;
     if (
       only !== undefined &&
@@ -100,8 +98,7 @@ async function compareBuilds(
     const isFailure = rows.some(({ counts }) => failing.some((kind) => counts[kind] > 0));
     return isFailure ? EXIT.violation : EXIT.ok;
   } finally {
-    status.clear();
-    interrupt.release();
+    work.release();
     await threads.close();
   }
 }
@@ -153,7 +150,7 @@ async function comparedEvents(
     if (replayed === null)
       return ["no events to compare: one of the runs cannot end, or is too large to record"];
     const { events, traceHash } = replayed;
-    const trace = { plan, events, traceHash, code: packageVersion(), node: process.version };
+    const trace = { plan, events, traceHash, ...thisWriter() };
     traces.push({ name: index === 0 ? "before" : "now", trace });
   }
   const [before, now] = traces as [NamedTrace, NamedTrace];

@@ -7,7 +7,7 @@ import { shownWarnings } from "../../campaign/report/campaign/check-warnings.ts"
 import { commandLine } from "../../campaign/report/text/command-line.ts";
 import { type Diagnosis, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { type CampaignDocument, documentFindings } from "../../campaign/search/document/document.ts";
-import { groupFindings } from "../../campaign/search/finding-groups.ts";
+import { groupFindings, type FindingGroup } from "../../campaign/search/finding-groups.ts";
 import type { Finding } from "../../campaign/search/findings.ts";
 import { findingStore, keepPage, type PlanStore } from "../../campaign/search/plan-store.ts";
 import { SERVER_NONDETERMINISM } from "../../campaign/search/tally.ts";
@@ -44,11 +44,7 @@ type DiagnosisFlags = Pick<RunFlags, "reports" | "html" | "shrink" | "shrinkBudg
 
 interface Symptom extends Pick<Finding, "scenario" | "policy" | "seed" | "name" | "summary"> {
   /** The details of a failure, or null for a warning. */
-  readonly failure: {
-    readonly id: string;
-    readonly finding: Finding;
-    readonly findings: readonly Finding[];
-  } | null;
+  readonly failure: FindingGroup | null;
 }
 
 /** Returns the names of the requests that were part of any test run that showed one of the findings. */

@@ -16,18 +16,17 @@ import { optionsFor } from "../../engine/registry/registry.ts";
 import { explainWatched } from "../../campaign/search/watched-trials.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
 import type { ExplainFlags } from "../routes/explain.ts";
-import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { describerOf, writeExplainedPage } from "./explained-page.ts";
+import { beginWork } from "../interrupt.ts";
 
 async function explainPlan(context: CliContext, given: ExplainFlags, word: string): Promise<ExitCode> {
-  const flags = await withSystem(given, context.process.cwd());
-  const { process, takeOver } = context;
+  const { process } = context;
+  const flags = await withSystem(given, process.cwd());
   const { stdout, stderr } = process;
   const replayable = await loadReplayable(word, flags, process);
   const { plan, registry } = replayable;
@@ -48,8 +47,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     const why = steps.kind === undefined ? reasonOf(registry, plan, false)(steps.violation) : null;
     printLines(stdout, renderSteps(printed, why, describe, page, { reporter, isFull: flags.full }));
   }
-  const interrupt = catchInterrupt(process, takeOver);
-  const status = createStatusLine(stderr, "at once");
+  const work = beginWork(context, "at once");
   let explanation: FailureExplanation | null;
   try {
     explanation = await explainWatched(
@@ -58,14 +56,14 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
         registry,
         isMeant: ({ invariant }) => meant === undefined || invariant === meant,
         runs: flags.runs,
-        signal: interrupt.signal,
+        signal: work.signal,
         onSteps: flags.json ? undefined : printSteps,
-        onProgress: (runsDone) => status.show(explainProgressText(runsDone)),
+        onProgress: (runsDone) => work.show(explainProgressText(runsDone)),
       },
-      { signal: interrupt.signal },
+      { signal: work.signal },
     );
   } catch (error) {
-    status.clear();
+    work.clear();
     if (error instanceof RunawayError || error instanceof NondeterminismError) {
       printLines(stdout, renderFailedReplay(plan, error, page));
       const html = errorPage(plan, replayLine(word, flags), [["error", error.message]]);
@@ -74,10 +72,9 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     }
     if (!(error instanceof AbortedError)) throw error;
     printLines(stderr, [`interrupted before ${printed ? "the reruns ended" : "there was a result"}`]);
-    return interrupt.exitCode ?? EXIT.sigint;
+    return work.exitCode ?? EXIT.sigint;
   } finally {
-    status.clear();
-    interrupt.release();
+    work.release();
   }
   if (explanation === null) {
     const { mismatch } = await judgeRun(registry, plan, { isRepeated: true });
@@ -95,8 +92,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     stdout.write(`${JSON.stringify({ ...shown, callStory }, infinityAsText, 2)}\n`);
   } else printLines(stdout, renderReruns(shown, printed ?? shown, describe, page, flags.full));
   if (flags.html === undefined) return EXIT.ok;
-  const command = replayLine(word, flags);
-  const options = { registry, command, nodeVersion: process.version };
+  const options = { registry, command: replayLine(word, flags) };
   const problems = await writeExplainedPage(flags.html, explanation, options);
   printLines(stderr, problems);
   return problems.length === 0 ? EXIT.ok : EXIT.usage;

@@ -5,13 +5,12 @@ import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import type { DescribeEvent, System } from "../../engine/contract/system.ts";
 import { type Registry, optionsFor } from "../../engine/registry/registry.ts";
 import { replay } from "../../engine/trace/replay.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import { tryWrite } from "../write-problem.ts";
+import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 export interface ExplainedPageOptions {
   readonly registry: Registry;
   readonly command: string;
-  readonly nodeVersion: string;
   /** Extra name and value pairs to show on the page. */
   readonly facts?: readonly (readonly [name: string, text: string])[];
 }
@@ -20,7 +19,7 @@ export interface ExplainedPageOptions {
 export async function writeExplainedPage(
   file: string,
   explanation: FailureExplanation,
-  { registry, command, nodeVersion, facts = [] }: ExplainedPageOptions,
+  { registry, command, facts = [] }: ExplainedPageOptions,
 ): Promise<string[]> {
   const { plan, kind, violation, callStory } = explanation;
   const failure = kind === undefined ? [] : [[kind, violation.summary] as const];
@@ -33,7 +32,7 @@ export async function writeExplainedPage(
   const page = htmlPage(replayed, {
     command,
     whyExpected: reasonOf(registry, plan, false),
-    writer: { code: packageVersion(), node: nodeVersion },
+    writer: thisWriter(),
     explanation: story ? { ...described, story, decisive: undefined, storyLeftOut: 0 } : described,
     facts: [...failure, ...facts],
   });

@@ -1,6 +1,5 @@
 import { existsSync } from "node:fs";
 import { join, relative } from "node:path";
-import { PassThrough } from "node:stream";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { counted } from "../../campaign/report/text/units.ts";
@@ -14,14 +13,14 @@ import type { CiServer } from "../ci/servers.ts";
 import { hasCacheSim, setupOf } from "../ci/setup.ts";
 import { type LoadJobs, type Target, targetsOf, type CiSubject, testsCache } from "../ci/targets.ts";
 import { type CiFile, ciFiles } from "../ci/templates.ts";
-import { type CliContext, type CliProcess, printLines, toAction } from "../context.ts";
+import { type CliContext, printLines, toAction, silencing } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { InitCiFlags } from "../routes/init.ts";
 import { UsageError } from "../usage-error.ts";
 import { pathFrom, subjectPath } from "../user-subjects.ts";
-import { writeProblem } from "../write-problem.ts";
 import { prepareCampaign } from "./prepare-campaign.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
+import { writeOrThrow } from "../write-problem.ts";
 
 /** The maximum size of a job matrix on GitLab. GitHub allows 256. */
 const TARGETS_MAX = 200;
@@ -71,7 +70,8 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   if (tested.length > TARGETS_MAX) {
     throw new UsageError(`${tested.length} systems and policies: name at most ${TARGETS_MAX} with --system`);
   }
-  const quiet = withoutStderr(context);
+  // The notes printed while preparing a campaign belong in the CI job's log, not in this command's output.
+  const quiet = silencing("stderr", context);
   const load: LoadJobs = async (given, words) =>
     (await prepareCampaign(quiet, given, words, { fallsBackToTrials: true })).jobs;
   const campaign = await targetsOf(tested, found.yamls, cwd, load).catch((error: unknown) => {
@@ -135,12 +135,6 @@ async function initCi(context: CliContext, flags: InitCiFlags, server: CiServer)
   return EXIT.ok;
 }
 
-/** Discards standard error. The notes printed while preparing a campaign belong in the CI job's log, not in this command's output. */
-function withoutStderr(context: CliContext): CliContext {
-  const stderr = { value: new PassThrough().resume() };
-  return { ...context, process: Object.create(context.process, { stderr }) as CliProcess };
-}
-
 function namedBy({ system = [], variant = [], policy = [] }: InitCiFlags, cwd: string): CiSubject[] {
   if (variant.length > 0 && system.length !== 1) {
     throw new UsageError(`--variant ${variant[0]}: only a system has variants: give one --system FILE`);
@@ -173,12 +167,8 @@ function writeAll(files: readonly CiFile[], cwd: string, force: boolean): void {
     );
   }
   for (const { file, text } of files) {
-    try {
-      // Write without redaction: the files contain no secrets, and a CI cache `key` would be mistaken for one.
-      writeSourceWhole(join(cwd, file), text);
-    } catch (error) {
-      throw new UsageError(writeProblem(file, error));
-    }
+    // Write without redaction: the files contain no secrets, and a CI cache `key` would be mistaken for one.
+    writeOrThrow(file, () => writeSourceWhole(join(cwd, file), text));
   }
 }
 

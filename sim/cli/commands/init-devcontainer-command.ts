@@ -11,7 +11,7 @@ import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { InitDevcontainerFlags } from "../routes/init.ts";
 import { UsageError } from "../usage-error.ts";
-import { writeProblem } from "../write-problem.ts";
+import { writeOrThrow } from "../write-problem.ts";
 
 const WORKSPACE = "/workspace";
 
@@ -50,12 +50,8 @@ async function initDevcontainer(
   const existing = files.find(({ path }) => existsSync(path));
   if (existing !== undefined && !force) throw new UsageError(`${existing.name} exists: --force replaces it`);
   for (const { name, path, text } of files) {
-    try {
-      makeFolder(folder);
-      writeSourceWhole(path, text);
-    } catch (error) {
-      throw new UsageError(writeProblem(name, error));
-    }
+    writeOrThrow(name, () => makeFolder(folder));
+    writeOrThrow(name, () => writeSourceWhole(path, text));
   }
   printLines(process.stdout, [
     visible(`Wrote ${files.map(({ name }) => name).join(" and ")}.`),

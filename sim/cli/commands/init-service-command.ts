@@ -30,7 +30,7 @@ import { catchInterrupt } from "../interrupt.ts";
 import { INIT_WAYS, type InitServiceFlags } from "../routes/init.ts";
 import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
-import { writeProblem } from "../write-problem.ts";
+import { writeProblem, writeOrThrow } from "../write-problem.ts";
 import { countSearchedWrites } from "./count-searched-writes.ts";
 import {
   changeLines,
@@ -284,12 +284,8 @@ async function noteGuards(
   const path = join(root, file);
   if (readUserText(path, file) !== text) return [];
   const noted = withGuards(file, text, { workingWrites, searchedWrites });
-  try {
-    // The counts affect no run, so the first search need not repeat the runs without faults.
-    if (noted.text !== text) keepResultsAcross(path, () => rewrite(path, noted.text));
-  } catch (error) {
-    throw new UsageError(writeProblem(file, error));
-  }
+  // The counts affect no run, so the first search need not repeat the runs without faults.
+  if (noted.text !== text) writeOrThrow(file, () => keepResultsAcross(path, () => rewrite(path, noted.text)));
   return before === undefined || noted.text === text ? [] : noted.changes;
 }
 

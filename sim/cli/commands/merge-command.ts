@@ -29,20 +29,12 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const { shards, remarks } = readShards(files);
   const { document, comparison } = await compare(mergeDocuments(shards), flags, context.process);
   const page = pageFor(stdout, env);
-  const { rows, timings, campaign } = document;
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
   const details = await detailsOf(document);
   printLines(stdout, renderCampaign({ document, comparison, isFull: flags.full }, page, details));
-  const report = {
-    seeds: campaign.seeds,
-    isComplete: document.isComplete,
-    stoppedBy: document.stoppedBy,
-    rows,
-    timings: { ...timings, rows: timings.busyMs.map((busyMs) => ({ busyMs })) },
-  };
   const missing = missingText(document);
   const problems = { ...comparison, keptPlans: document.keptPlans, missing };
-  printLines(stdout, ["", campaignSummary(report, problems, page, details)]);
+  printLines(stdout, ["", campaignSummary(document, problems, page, details)]);
   if (remarks.length > 0) printLines(context.process.stderr, remarks);
   if (missing !== null) {
     printLines(context.process.stderr, [

@@ -15,15 +15,14 @@ import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { type CliContext, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { registry as builtIn, subjectProblems } from "../known.ts";
 import type { OrdersFlags } from "../routes/orders.ts";
-import { createStatusLine } from "../status-line.ts";
-import { UsageError } from "../usage-error.ts";
+import { UsageError, asUsageError } from "../usage-error.ts";
 import { subjectPath, registryFor, withSystem } from "../user-subjects.ts";
 import { writeProblem } from "../write-problem.ts";
 import { configurationRemarks } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { beginWork } from "../interrupt.ts";
 
 /**
  * Each set of operations is first searched for at most this long, before any set is searched exhaustively, because most bugs
@@ -32,22 +31,21 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 const FIRST_LOOK_MS = 1000;
 
 /** Runs small sets of operations in every possible interleaving, and prints which sets were searched completely. */
-async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags): Promise<ExitCode> {
-  const { stdout, stderr } = process;
+async function runOrders(context: CliContext, flags: OrdersFlags): Promise<ExitCode> {
+  const { stdout, stderr } = context.process;
   const scenario = scenarioOf(flags);
   printLines(stderr, configurationRemarks(scenario).map(visible));
-  const rows = await rowsOf(flags, scenario, process.cwd());
-  const interrupt = catchInterrupt(process, takeOver);
-  const status = createStatusLine(stderr);
+  const rows = await rowsOf(flags, scenario, context.process.cwd());
+  const work = beginWork(context);
   const endMs = performance.now() + flags.timeBudget;
   const open = new Set(rows);
   let present = "";
 
   async function search(row: Row, untilMs: number): Promise<void> {
     present = row.name;
-    status.show(`${rows.length - open.size} of ${rows.length} done: ${row.name}`);
-    await row.goOn(() => interrupt.signal.aborted || performance.now() > untilMs);
-    status.clear();
+    work.show(`${rows.length - open.size} of ${rows.length} done: ${row.name}`);
+    await row.goOn(() => work.signal.aborted || performance.now() > untilMs);
+    work.clear();
     if (row.isOver() && open.delete(row)) printLines(stdout, [lineOf(row)]);
   }
 
@@ -60,32 +58,27 @@ async function runOrders({ process, takeOver }: CliContext, flags: OrdersFlags):
     for (const row of open) await search(row, endMs);
   } catch (error) {
     if (!(error instanceof NondeterminismError || error instanceof RunawayError)) throw error;
-    status.clear();
+    work.clear();
     printLines(stdout, ["", visible(`${present}: a run could not be finished: ${error.message}`)]);
     return EXIT.violation;
   } finally {
-    status.clear();
-    interrupt.release();
+    work.release();
   }
   printLines(stdout, [...open].map(lineOf));
   const found = new Map(rows.toReversed().flatMap(({ broken }) => [...broken]));
   for (const one of found.values()) printLines(stdout, foundLines(one, flags.reports));
   const missing = missingEvidence(rows.map((row) => row.evidence()).reduce(mergeEvidence, undefined));
   for (const { summary } of missing) printLines(stdout, ["", visible(`untested: ${summary}`)]);
-  const asked = { isExact: flags.exact, atOnce: flags.atOnce, isInterrupted: interrupt.signal.aborted };
+  const asked = { isExact: flags.exact, atOnce: flags.atOnce, isInterrupted: work.signal.aborted };
   printLines(stdout, ["", ...limitsOf(rows, asked), summaryOf(rows, asked)]);
   const isBroken = [...found.values()].some(({ reason }) => reason === null);
-  return interrupt.exitCode ?? (isBroken || missing.length > 0 ? EXIT.violation : EXIT.ok);
+  return work.exitCode ?? (isBroken || missing.length > 0 ? EXIT.violation : EXIT.ok);
 }
 
 function scenarioOf({ config, system }: OrdersFlags): Scenario {
   if (config !== undefined && system !== undefined)
     throw new UsageError("--config applies only to the built-in cache: leave out --config or --system");
-  try {
-    return ordersScenario(builtIn, config);
-  } catch (error) {
-    throw error instanceof RangeError ? new UsageError(`--config: ${error.message}`) : error;
-  }
+  return asUsageError(RangeError, () => ordersScenario(builtIn, config), "--config: ");
 }
 
 async function rowsOf(flags: OrdersFlags, scenario: Scenario, cwd: string): Promise<Row[]> {

@@ -1,7 +1,6 @@
 import { existsSync, statSync } from "node:fs";
 import { includesInternalChecks } from "../../engine/contract/monitor-level.ts";
 import { overridesOf, type ScenarioOverrides } from "../../engine/registry/job.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenario.ts";
@@ -10,7 +9,7 @@ import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
-import { type CliContext, printLines } from "../context.ts";
+import { type CliContext, printLines, printText } from "../context.ts";
 import { faultRemarks } from "../fault-remarks.ts";
 import { requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
@@ -143,7 +142,7 @@ export async function prepareCampaign(
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
       for (const note of notes.filter((each) => !printed.has(subject + each)))
-        printLines(stderr, [visible(`${subject}: ${name}: ${note}`)]);
+        printText(stderr, `${subject}: ${name}: ${note}`);
       if (typeof job === "string") continue;
       for (const note of notes) printed.add(subject + note);
       trialJobs.push({
@@ -346,5 +345,5 @@ function isDefaultForCache(
 /** Throws a UsageError if the path exists and is not a folder, so that the mistake is reported before any run. */
 export function requireFolder(flag: string, path: string): void {
   if (!existsSync(path) || statSync(path).isDirectory()) return;
-  throw new UsageError([visible(`${flag} ${path}: expected a folder, and this is a file`)]);
+  throw new UsageError(`${flag} ${path}: expected a folder, and this is a file`);
 }

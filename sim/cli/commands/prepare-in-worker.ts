@@ -1,6 +1,5 @@
 /** Sends the tasks of `prepare-task.ts` from the main thread to a worker. */
 import { counted, span } from "../../campaign/report/text/units.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { RUN_LIMIT_MS } from "../../campaign/search/campaign.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { TrialScenario } from "../../campaign/trials/trials.ts";
@@ -8,7 +7,7 @@ import type { FailedSurvey, SurveyOptions } from "../../services/trials/trial-ca
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
-import { type CliContext, printLines } from "../context.ts";
+import { type CliContext, printText } from "../context.ts";
 import { createStatusLine, showWhile } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { Prepared, PrepareTask } from "./prepare-task.ts";
@@ -102,17 +101,15 @@ export function createPreparer(
       ).finally(limit.clear);
       const { firstStart: found, firstStartError: error } = prepared ?? {};
       if (error !== undefined)
-        printLines(stderr, [
-          visible(
-            `${subject}: every run begins with empty databases, since measuring its first start failed: ${error.split("\n")[0]}`,
-          ),
-        ]);
+        printText(
+          stderr,
+          `${subject}: every run begins with empty databases, since measuring its first start failed: ${error.split("\n")[0]}`,
+        );
       if (!found) return;
-      printLines(stderr, [
-        visible(
-          `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin with the data that it stores; seeds that are multiples of ${found.disturbedEvery} begin with empty databases`,
-        ),
-      ]);
+      printText(
+        stderr,
+        `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin with the data that it stores; seeds that are multiples of ${found.disturbedEvery} begin with empty databases`,
+      );
     },
     async survey(subject, scenarios, { isBesideOthers, ...limits }) {
       const limitMs = (isBesideOthers ? SURVEY_SHARE : 1) * budget.leftMs();

@@ -7,13 +7,12 @@ import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import type { KeptPlan } from "../../campaign/search/document/document.ts";
 import { type CliContext, printLines } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { progressText, slowRunText } from "../progress.ts";
-import { createStatusLine } from "../status-line.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { type CorpusFailure, type LoadedPlan, runCorpus, runRegressions } from "./kept-plans.ts";
 import type { RunFlags } from "../routes/run.ts";
 import type { TimeBudget } from "./time-budget.ts";
+import { beginWork } from "../interrupt.ts";
 
 export interface CampaignParts {
   readonly jobs: readonly FileJob[];
@@ -59,19 +58,18 @@ export async function printedCampaign(
   flags: RunFlags,
   parts: CampaignParts,
 ): Promise<FinishedCampaign> {
-  const { process, takeOver } = context;
+  const { process } = context;
   const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices, begun } = parts;
   const { seeds, corpus } = flags;
-  const progress = createStatusLine(process.stderr, "when slow");
-  const interrupt = catchInterrupt(process, takeOver);
-  const replay = { workers: executor, limitMs: flags.runLimit, signal: interrupt.signal };
+  const work = beginWork(context, "when slow");
+  const replay = { workers: executor, limitMs: flags.runLimit, signal: work.signal };
   const announced = new Set<FileJob>();
   let reservedMs = 0;
   const failuresMax = flags.failFast ? 1 : flags.maxFailures;
   const firstResults: SeedResults[] = [];
   const isFirstStage = begun === undefined && jobs[0]?.trials?.isFirstStage === true;
   function announce(lines: readonly string[]): void {
-    progress.clear();
+    work.clear();
     printLines(process.stderr, lines);
   }
   try {
@@ -110,22 +108,21 @@ export async function printedCampaign(
             runLimitMs: flags.runLimit,
             executor,
             keepsWorkers: true,
-            signal: interrupt.signal,
+            signal: work.signal,
             onProgress: (now) =>
-              progress.show(progressText(now, flags.fillsBudget === true ? budget.leftMs() : undefined)),
+              work.show(progressText(now, flags.fillsBudget === true ? budget.leftMs() : undefined)),
             onSlowRun: (slow) => announce([slowRunText(slow)]),
             onCheckpoint: (soFar) => keep({ report: sinceStart(soFar), wrong, corpus: failing }),
           });
     const isAtLimit =
       firstResults.flatMap(({ failedSeeds }) => failedSeeds).length >= (failuresMax ?? Infinity);
     const cut = withCutSurveys(flags.fillsBudget === true ? withSeedsRun(report) : report, jobs, isAtLimit);
-    const ran = { report: sinceStart(cut), exitCode: interrupt.exitCode, wrong, remarks, corpus: failing };
+    const ran = { report: sinceStart(cut), exitCode: work.exitCode, wrong, remarks, corpus: failing };
     if (!isFirstStage || !report.isComplete || isAtLimit || ran.exitCode !== null) return ran;
     keep({ ...ran, report: { ...ran.report, stoppedBy: "signal" } });
     return { ...ran, firstResults };
   } finally {
-    progress.clear();
-    interrupt.release();
+    work.release();
   }
 }
 

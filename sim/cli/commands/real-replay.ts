@@ -1,9 +1,8 @@
 import { join } from "node:path";
 import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import { renderEvents } from "../../campaign/report/run/event-log.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { withFixedPhases } from "../../engine/contract/plan.ts";
-import { type CliContext, pageFor, printLines } from "../context.ts";
+import { type CliContext, pageFor, printLines, printText } from "../context.ts";
 import type { ExitCode } from "../exit-code.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { openInBrowser } from "../open-in-browser.ts";
@@ -28,17 +27,8 @@ export async function replayReal(
   const found = await loadReplayable(source, flags, process);
   const html = flags.html ?? (flags.open ? join(REPORTS, realPageName(found)) : undefined);
   const command = `${replayLine(source, flags)} ${commandLine(realWords(flags.programs))}`;
-  const { times = 1, strict, programs } = flags;
-  const { exitCode, runs } = await runReal(
-    context,
-    [{ ...found, plan: withFixedPhases(found.plan), command, html }],
-    {
-      times,
-      strict,
-      programs,
-      reports: REPORTS,
-    },
-  );
+  const real = { ...found, plan: withFixedPhases(found.plan), command, html };
+  const { exitCode, runs } = await runReal(context, [real], { ...flags, reports: REPORTS });
   const replayed = runs[0]?.shown ?? null;
   if (replayed === null) return exitCode;
   const page = pageFor(process.stdout, process.env);
@@ -46,18 +36,11 @@ export async function replayReal(
     printLines(process.stdout, ["", ...renderEvents(replayed.events, found.plan.cluster.machines, page)]);
   }
   if (flags.export !== undefined) {
-    const { html: _written, ...others } = flags;
-    const problems = await writeOutputs(replayed, {
-      flags: others,
-      exportFile: other,
-      command,
-      whyExpected: () => null,
-      nodeVersion: process.version,
-    });
-    printLines(process.stderr, problems);
+    const outputs = { exportKind: flags.export, exportFile: other, command, whyExpected: () => null };
+    printLines(process.stderr, await writeOutputs(replayed, outputs));
   }
   if (flags.open && html !== undefined && !(await openInBrowser(html, process))) {
-    printLines(process.stdout, [visible(`open ${html} in a browser`)]);
+    printText(process.stdout, `open ${html} in a browser`);
   }
   return exitCode;
 }

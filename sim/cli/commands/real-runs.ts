@@ -7,7 +7,6 @@ import { shippedFile } from "../../engine/files/shipped-files.ts";
 import type { Programs } from "../../engine/contract/programs.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { pageFileName } from "../../campaign/search/plan-files.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import { AbortedError } from "../../engine/kernel/kernel.ts";
 import { NoProcessesError, prepareRealRun, type RealRun } from "../../experiments/real/run-real.ts";
 import { loadSubjectModule } from "../../engine/registry/load-module.ts";
@@ -29,6 +28,7 @@ import type { Replayable } from "../load-replayable.ts";
 import { asUsageError, UsageError } from "../usage-error.ts";
 import { tryWrite } from "../write-problem.ts";
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
+import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 export interface RealPlan extends Replayable {
   readonly command: string;
@@ -37,7 +37,7 @@ export interface RealPlan extends Replayable {
 }
 
 export interface RealFlags {
-  readonly times: number;
+  readonly times?: number;
   readonly strict: boolean;
   /** A file that exports programs to run instead of the system's own. */
   readonly programs?: string | undefined;
@@ -62,9 +62,9 @@ export async function runReal(
   plans: readonly RealPlan[],
   flags: RealFlags,
 ): Promise<{ readonly exitCode: ExitCode; readonly runs: readonly RealOutcomes[] }> {
-  const { stdout, stderr, env, version } = context.process;
+  const { stdout, stderr, env } = context.process;
   const page = pageFor(stdout, env);
-  const { programs } = flags;
+  const { programs, times = 1 } = flags;
   const cwd = context.process.cwd();
   const others =
     programs === undefined ? undefined : await loadPrograms(shippedFile(programs, cwd) ?? programs);
@@ -82,14 +82,14 @@ export async function runReal(
       printLines(stdout, [...(place === 0 ? [] : [""]), ...renderRealIntro(real, flags.programs, page), ""]);
       const results: RealResult[] = [];
       let example: Shown | null = null;
-      for (let index = 1; index <= flags.times; index++) {
+      for (let index = 1; index <= times; index++) {
         const ran = await runOnce(real, () => interrupt.signal.aborted).finally(watchForFullDisk());
         if (ran === null) break;
         const result = "error" in ran ? ran : { outcome: ran.outcome };
         results.push(result);
         const isFailed =
           "error" in ran || violationsOf(registry, ran.outcome, flags.strict).some(isUnexpected);
-        printLines(stdout, [renderRealResult(result, { index, times: flags.times }, isFailed, page)]);
+        printLines(stdout, [renderRealResult(result, { index, times }, isFailed, page)]);
         if (isFailed) worsen(EXIT.violation);
         if ("error" in ran) continue;
         if (example === null || (isFailed && !example.isFailed)) example = { replayed: ran, isFailed };
@@ -104,7 +104,7 @@ export async function runReal(
       const content = htmlPage(example.replayed, {
         command,
         whyExpected,
-        writer: { code: packageVersion(), node: version },
+        writer: thisWriter(),
         isReal: true,
         facts: factsOf(real),
       });

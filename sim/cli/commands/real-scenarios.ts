@@ -73,8 +73,7 @@ export async function runRealScenarios(
     }
   }
   printLines(context.process.stderr, recordings.remarks());
-  const { times = 1, strict, reports, programs } = flags;
-  const { exitCode, runs } = await runReal(context, plans, { times, strict, reports, programs });
+  const { exitCode, runs } = await runReal(context, plans, flags);
   const { stdout, env } = context.process;
   if (flags.compare)
     printLines(stdout, ["", ...renderWorlds(await compareWorlds(runs), pageFor(stdout, env))]);

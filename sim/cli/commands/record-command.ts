@@ -99,10 +99,7 @@ async function writeTests(
       `  ${commandLine(["npx", "cache-sim", works ? "run" : "record", "--system", path])}`,
     ]),
   ];
-  printLines(
-    context.process.stdout,
-    lines.map((line) => shownLine(line, root)),
-  );
+  printShown(context.process.stdout, lines, root);
   return advice?.code ?? (works ? EXIT.ok : EXIT.violation);
 }
 
@@ -116,11 +113,7 @@ async function writeAndReplay(
   { file, recording, sent }: RecordedSession,
 ): Promise<ExitCode> {
   const { stdout, stderr } = context.process;
-  const print = (lines: readonly string[]): void =>
-    printLines(
-      stdout,
-      lines.map((line) => shownLine(line, root)),
-    );
+  const print = (lines: readonly string[]): void => printShown(stdout, lines, root);
   const path = pathOf(context, root, file);
   const { files, machines, changes, notes } = await writeFiles(root, file, recording, sent);
   print([
@@ -247,14 +240,18 @@ async function record(context: CliContext, flags: RecordFlags, ...command: strin
     );
     if (!isOfUser && ownCode === undefined) throw error;
     const lines = error instanceof UsageError ? error.lines : [(error as Error).message];
-    printLines(
-      process.stderr,
-      lines.map((line) => shownLine(line, root)),
-    );
+    printShown(process.stderr, lines, root);
     return (ownCode ?? EXIT.usage) as ExitCode;
   } finally {
     release();
   }
+}
+
+function printShown(stream: NodeJS.WriteStream, lines: readonly string[], root: string): void {
+  printLines(
+    stream,
+    lines.map((line) => shownLine(line, root)),
+  );
 }
 
 export default toAction(record);

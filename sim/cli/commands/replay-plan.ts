@@ -45,7 +45,7 @@ import { requireEnd } from "../../campaign/search/require-end.ts";
 import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
 import { type LoadedTrace, looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
-import { type CliContext, pageFor, printLines } from "../context.ts";
+import { type CliContext, pageFor, printLines, printText } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { knownNames } from "../known.ts";
@@ -60,9 +60,9 @@ import { requireTerminal, stepThrough } from "./step-through.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
 import { registryOfPlan, withSystem } from "../user-subjects.ts";
 import { withMovedReleases } from "../user-releases.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { requireInvariant } from "../require-invariant.ts";
+import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 /** The interface to a supervising thread, which terminates this thread if a run hangs. */
 export interface ReplaySupervisor {
@@ -274,7 +274,7 @@ class ReplayOutput {
   printComparisons(shown: Replay, { twice, written }: Reruns): void {
     this.printTwice(twice);
     if (written === null) return;
-    const here = { code: packageVersion(), node: this.process.version };
+    const here = thisWriter();
     this.print(["", ...renderTraceCheck({ name: this.source, trace: written }, shown, here, this.page)]);
   }
 
@@ -288,9 +288,9 @@ class ReplayOutput {
     const html =
       flags.html ??
       (flags.open ? join(useReportFolder("reports"), pageFileName(replayed.outcome.plan)) : undefined);
-    const files = { flags: { ...flags, ...(html !== undefined && { html }) }, exportFile };
-    const details = { command: replayLine(source, flags), whyExpected, nodeVersion: process.version };
-    const problems = await writeOutputs(replayed, { ...files, ...details });
+    const files = { trace: flags.trace, html, exportKind: flags.export, exportFile };
+    const command = replayLine(source, flags);
+    const problems = await writeOutputs(replayed, { ...files, command, whyExpected });
     printLines(process.stderr, problems);
     if (problems.length > 0) return false;
     if (html !== undefined) this.printPagePath(html, flags.open && (await openInBrowser(html, process)));
@@ -299,9 +299,7 @@ class ReplayOutput {
 
   private printPagePath(html: string, isOpen: boolean): void {
     if (!this.flags.open) return this.print([visible(`diagram written to ${html}`)]);
-    printLines(this.process.stdout, [
-      visible(isOpen ? `${html} opens in your browser` : `open ${html} in a browser`),
-    ]);
+    printText(this.process.stdout, isOpen ? `${html} opens in your browser` : `open ${html} in a browser`);
   }
 
   private printTwice(twice: RecordedTwice | null): void {
@@ -324,11 +322,8 @@ async function recordedPlan(
 }
 
 function compareTraces({ process }: CliContext, first: string, second: string, page: Page): ExitCode {
-  const [a, b] = [first, second].map((name) => ({
-    name,
-    trace: loadedOrThrow(readTrace(name, knownNames)),
-  }));
-  if (a === undefined || b === undefined) return EXIT.internal;
+  const traceIn = (name: string) => ({ name, trace: loadedOrThrow(readTrace(name, knownNames)) });
+  const [a, b] = [traceIn(first), traceIn(second)];
   printLines(process.stdout, renderTraceDifference(a, b, page));
   return a.trace.traceHash === b.trace.traceHash ? EXIT.ok : EXIT.violation;
 }

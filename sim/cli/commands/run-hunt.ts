@@ -22,7 +22,7 @@ import { countErrors } from "../../campaign/search/tally.ts";
 import { startWorkers, type WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
-import { type CliContext, pageFor, printLines } from "../context.ts";
+import { type CliContext, pageFor, printLines, printText } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { slowRunText } from "../progress.ts";
@@ -83,7 +83,7 @@ export async function runHunt(
   const documentNow = (): CampaignDocument => huntDocument(hunt, prepared, flags);
   const before =
     hunt.seedCount === 0 ? "the hunt begins" : `the hunt resumes after ${counted(hunt.seedCount, "run")}`;
-  printLines(stdout, [visible(`${before}; report: ${files.page}`)]);
+  printText(stdout, `${before}; report: ${files.page}`);
   if (earlier !== null) printLines(stdout, fewerChecksNotice(documentNow(), earlier));
   try {
     const exitCode = await runRounds(context, flags, { workers, hunt, prepared, files, documentNow });

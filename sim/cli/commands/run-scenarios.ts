@@ -16,7 +16,7 @@ import {
   documentFindings,
   documentOf,
 } from "../../campaign/search/document/document.ts";
-import { type CliContext, pageFor, printLines, withoutStdout } from "../context.ts";
+import { type CliContext, pageFor, printLines, silencing } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
@@ -41,7 +41,7 @@ export async function runScenarios(
   words: readonly string[],
   budget: TimeBudget,
 ): Promise<ExitCode> {
-  const context = flags.json ? withoutStdout(given) : given;
+  const context = flags.json ? silencing("stdout", given) : given;
   const { process } = context;
   const { stdout, stderr } = process;
   const hasSeeds = process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));

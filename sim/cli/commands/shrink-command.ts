@@ -15,9 +15,8 @@ import { asRegression } from "../../engine/regressions/regressions.ts";
 import { withFailure } from "../../engine/shrink/failure.ts";
 import { explainWatched, shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
+import { type CliContext, pageFor, printLines, toAction, printText } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { loadReplayable, type Replayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
 import type { ShrinkFlags } from "../routes/shrink.ts";
@@ -25,14 +24,14 @@ import { newRegressionFile } from "../scenario-files.ts";
 import { writeExplainedPage } from "./explained-page.ts";
 import { shrunkFileName } from "../../campaign/search/plan-files.ts";
 import { shrunkStory } from "./shrunk-story.ts";
-import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { tryWrite } from "../write-problem.ts";
+import { beginWork } from "../interrupt.ts";
 
 async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string): Promise<ExitCode> {
-  const flags = await withSystem(given, context.process.cwd());
-  const { process, takeOver } = context;
+  const { process } = context;
+  const flags = await withSystem(given, process.cwd());
   const { stdout, stderr } = process;
   const replayable = await loadReplayable(word, flags, process);
   const { plan, registry } = replayable;
@@ -40,23 +39,17 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   const file = targetFile(flags, plan);
   const page = pageFor(stdout, process.env);
   const whyExpected = reasonOf(registry, plan, false);
-  const interrupt = catchInterrupt(process, takeOver);
-  const status = createStatusLine(stderr, "at once");
-  const isMeant = ({ invariant }: { invariant: string }): boolean =>
-    wanted === undefined || invariant === wanted;
+  const work = beginWork(context, "at once");
   const shrinking = await shrinkEnding(plan, {
     registry,
-    isMeant,
+    isMeant: ({ invariant }) => wanted === undefined || invariant === wanted,
     preferred: (violation) => whyExpected(violation) === null,
     isThorough: flags.thorough,
     candidatesMax: flags.candidates,
     timeMsMax: flags.timeBudget,
-    signal: interrupt.signal,
-    onProgress: (progress) => status.show(shrinkProgressText(progress, plan.faults.length)),
-  }).finally(() => {
-    status.clear();
-    interrupt.release();
-  });
+    signal: work.signal,
+    onProgress: (progress) => work.show(shrinkProgressText(progress, plan.faults.length)),
+  }).finally(work.release);
 
   switch (shrinking.kind) {
     case "passes":
@@ -69,7 +62,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
       return EXIT.violation;
     case "interrupted":
       printLines(stderr, ["interrupted before the first run ended: there is no result"]);
-      return interrupt.exitCode ?? EXIT.sigint;
+      return work.exitCode ?? EXIT.sigint;
     case "unfinished":
       printLines(stdout, renderFailedReplay(plan, shrinking.error, page));
       return EXIT.violation;
@@ -97,50 +90,46 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     `  ${command("replay")}`,
     `  ${command("explain")}`,
   ]);
-  if (interrupt.exitCode !== null || flags.html === undefined) return interrupt.exitCode ?? EXIT.ok;
+  if (work.exitCode !== null || flags.html === undefined) return work.exitCode ?? EXIT.ok;
   return writePage(context, flags.html, shrinking, registry, file);
 }
 
 async function writePage(
-  { process, takeOver }: CliContext,
+  context: CliContext,
   html: string,
   { plan, original, violation }: Shrunk,
   registry: Registry,
   file: string,
 ): Promise<ExitCode> {
-  const interrupt = catchInterrupt(process, takeOver);
-  const isMeant = ({ invariant }: { readonly invariant: string }): boolean =>
-    invariant === violation.invariant;
+  const { stdout, stderr } = context.process;
+  const work = beginWork(context, "at once");
   const { operations, faults } = original;
   const before = `${counted(operations.length, "operation")}, ${counted(faults.length, "fault")}`;
-  const status = createStatusLine(process.stderr, "at once");
   let problems: string[];
   try {
     const explanation = await explainWatched(plan, {
       registry,
-      isMeant,
-      signal: interrupt.signal,
-      onProgress: (runsDone) => status.show(explainProgressText(runsDone)),
+      isMeant: ({ invariant }) => invariant === violation.invariant,
+      signal: work.signal,
+      onProgress: (runsDone) => work.show(explainProgressText(runsDone)),
     });
     if (explanation === null) throw new Error("the shrunk plan no longer fails");
     problems = await writeExplainedPage(html, explanation, {
       registry,
       command: replayLine(file, {}),
-      nodeVersion: process.version,
       facts: [["shrunk from", before]],
     });
   } catch (error) {
     if (!(error instanceof AbortedError)) throw error;
-    status.clear();
-    printLines(process.stderr, ["interrupted before the HTML report was written"]);
-    return interrupt.exitCode ?? EXIT.sigint;
+    work.clear();
+    printLines(stderr, ["interrupted before the HTML report was written"]);
+    return work.exitCode ?? EXIT.sigint;
   } finally {
-    status.clear();
-    interrupt.release();
+    work.release();
   }
-  printLines(process.stderr, problems);
+  printLines(stderr, problems);
   if (problems.length > 0) return EXIT.usage;
-  printLines(process.stdout, [visible(`HTML report written to ${html}`)]);
+  printText(stdout, `HTML report written to ${html}`);
   return EXIT.ok;
 }
 

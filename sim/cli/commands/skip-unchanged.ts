@@ -1,9 +1,8 @@
 import { count } from "../../campaign/report/text/units.ts";
-import { visible } from "../../campaign/report/text/visible.ts";
 import { cacheFolder } from "../../engine/files/disk-cache.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import type { Unchanged } from "../../services/machine-file/changes/held-pairs.ts";
-import { type CliContext, printLines } from "../context.ts";
+import { type CliContext, printText } from "../context.ts";
 
 /**
  * Implements `--changed`: marks the pairs of requests that need no new search for races because their code is unchanged, and
@@ -21,9 +20,7 @@ export function skippingUnchanged({ process }: CliContext, job: Job, unchanged: 
   const why = seeds.size === pairs.length ? "" : `, since ${unchanged.why ?? whyElse}`;
   const amount = `${count(pairs.length - seeds.size)} of ${count(pairs.length)}`;
   const survey = trials.code?.isRenewed === true ? "; the earlier survey still holds" : "";
-  printLines(process.stderr, [
-    visible(`${policy}: ${scenario}: --changed searches ${amount}${why}${survey}`),
-  ]);
+  printText(process.stderr, `${policy}: ${scenario}: --changed searches ${amount}${why}${survey}`);
   const marked = pairs.map((each, at) => (seeds.has(at + 1) ? { ...each, isUnchanged: true } : each));
   return { ...job, trials: { ...trials, pairs: marked } };
 }

@@ -38,20 +38,17 @@ export async function stepThrough(
   draw();
   try {
     await new Promise<void>((resolve) => {
-      stdin.on(
-        "keypress",
-        (text: string | undefined, key: { name?: string; ctrl?: boolean; sequence?: string }) => {
-          const isInterrupt = key.ctrl === true && (key.name === "c" || key.name === "d");
-          const name = text !== undefined && /^[\x20-\x7e]$/.test(text) ? text : (key.name ?? "");
-          const next = isInterrupt ? null : stepper.press(name);
-          if (next === null) {
-            resolve();
-            return;
-          }
-          stepper = next;
-          draw();
-        },
-      );
+      stdin.on("keypress", (text: string | undefined, key: { name?: string; ctrl?: boolean }) => {
+        const isInterrupt = key.ctrl === true && (key.name === "c" || key.name === "d");
+        const name = text !== undefined && /^[\x20-\x7e]$/.test(text) ? text : (key.name ?? "");
+        const next = isInterrupt ? null : stepper.press(name);
+        if (next === null) {
+          resolve();
+          return;
+        }
+        stepper = next;
+        draw();
+      });
     });
   } finally {
     stdin.removeAllListeners("keypress");

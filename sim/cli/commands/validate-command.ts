@@ -1,5 +1,4 @@
 import { renderValidation, validationSummary } from "../../cache/validation/validation-report.ts";
-import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
 import { startWorkers } from "../../campaign/search/worker-pool.ts";
 import { performAll } from "../../engine/threads/worker-threads.ts";
 import type { Comparison } from "../../cache/validation/comparison.ts";
@@ -7,10 +6,10 @@ import { type ValidationPart, validationParts } from "../../cache/validation/ind
 import { formerTables, type ValidationTable, validationTables } from "../../cache/validation/tables.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import type { ValidateFlags } from "../routes/validate.ts";
-import { createStatusLine } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
+import { beginWork } from "../interrupt.ts";
+import { unknownName } from "../../engine/text/suggest.ts";
 
 export interface ValidationTask {
   readonly kind: "validation";
@@ -19,12 +18,8 @@ export interface ValidationTask {
 }
 
 /** Prints each published figure next to the one that the simulator measures, and fails if any differ. */
-async function validate(
-  { process, takeOver }: CliContext,
-  flags: ValidateFlags,
-  ...words: string[]
-): Promise<ExitCode> {
-  const { stdout, stderr } = process;
+async function validate(context: CliContext, flags: ValidateFlags, ...words: string[]): Promise<ExitCode> {
+  const { stdout, stderr, env } = context.process;
   const former = words.filter((word) => formerTables.includes(word));
   for (const word of former) printLines(stderr, [`${word}: this table is no longer part of the validation`]);
   const named = words.filter((word) => !former.includes(word));
@@ -32,33 +27,28 @@ async function validate(
   if (tables.length === 0) return EXIT.ok;
   const parts = validationParts(tables);
   const pool = startWorkers<ValidationTask, Comparison[]>(flags.workers);
-  const interrupt = catchInterrupt(process, takeOver);
-  const status = createStatusLine(stderr);
+  const work = beginWork(context);
   let doneCount = 0;
-  const results = await performAll(parts, pool, interrupt.signal, async (part) => {
-    const found = await pool.perform(
-      { kind: "validation", part, trialCount: flags.trials },
-      interrupt.signal,
-    );
-    status.show(`${++doneCount} of ${parts.length} parts`);
+  const results = await performAll(parts, pool, work.signal, async (part) => {
+    const found = await pool.perform({ kind: "validation", part, trialCount: flags.trials }, work.signal);
+    work.show(`${++doneCount} of ${parts.length} parts`);
     return found;
   }).finally(() => {
-    status.clear();
-    interrupt.release();
+    work.release();
     return pool.close();
   });
   const findings = results.flatMap((found) => found ?? []);
   if (doneCount < parts.length)
     printLines(stderr, [`interrupted after ${doneCount} of ${parts.length} parts`]);
-  if (doneCount === 0) return interrupt.exitCode ?? EXIT.sigint;
-  const page = pageFor(stdout, process.env);
+  if (doneCount === 0) return work.exitCode ?? EXIT.sigint;
+  const page = pageFor(stdout, env);
   printLines(
     stdout,
     flags.json
       ? [JSON.stringify(findings, null, 2)]
       : [...renderValidation(findings, page), validationSummary(findings)],
   );
-  return interrupt.exitCode ?? exitCodeOf(findings);
+  return work.exitCode ?? exitCodeOf(findings);
 }
 
 /** Fails if any measured figure differs from the published one. Figures without a verdict are ignored. */
@@ -69,8 +59,7 @@ export function exitCodeOf(findings: readonly Pick<Comparison, "verdict">[]): Ex
 function tableOf(word: string): ValidationTable {
   const table = validationTables.find((each) => each === word);
   if (table !== undefined) return table;
-  const expected = `expected ${oneOf("tables", validationTables)}, got "${word}"`;
-  throw new UsageError(`${expected}${didYouMean(word, validationTables)}`);
+  throw new UsageError(unknownName("tables", word, validationTables));
 }
 
 export default toAction(validate);

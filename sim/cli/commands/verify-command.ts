@@ -26,15 +26,14 @@ import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { errorFailure, isSameFailure, isStuck, withFailure } from "../../engine/shrink/failure.ts";
 import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
-import { catchInterrupt } from "../interrupt.ts";
 import { knownNames } from "../known.ts";
 import { loadJob, loadReplayable } from "../load-replayable.ts";
 import type { VerifyFlags } from "../routes/verify.ts";
 import { filesIn, newRegressionFile, scenarioCalled, scenarioFile } from "../scenario-files.ts";
-import { createStatusLine } from "../status-line.ts";
 import { unknownName, UsageError } from "../usage-error.ts";
 import { tryWrite } from "../write-problem.ts";
 import type { Verified, VerifyTask } from "./verify-task.ts";
+import { beginWork } from "../interrupt.ts";
 
 interface Saved {
   readonly id: string;
@@ -51,7 +50,7 @@ async function verifyFindings(
   flags: VerifyFlags,
   ...words: string[]
 ): Promise<ExitCode> {
-  const { process, takeOver } = context;
+  const { process } = context;
   const { stdout, stderr } = process;
   const all = findingStore(flags.reports).files();
   const files = filesOf(words, all, flags);
@@ -70,35 +69,33 @@ async function verifyFindings(
 
   const page = pageFor(stdout, process.env);
   const pool = startWorkers<VerifyTask, Verified>(1);
-  const interrupt = catchInterrupt(process, takeOver);
-  const status = createStatusLine(stderr, "when slow");
+  const work = beginWork(context, "when slow");
   const findings: VerifiedFinding[] = [];
   const problems: string[] = [];
   try {
     for (const saved of wanted) {
       const { id, plan, original } = saved;
-      status.show(`verifying ${id}, ${findings.length + 1} of ${wanted.length}`);
+      work.show(`verifying ${id}, ${findings.length + 1} of ${wanted.length}`);
       const others = known.filter(
         ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
       );
       const earlier = failed.filter((each) => hasShown(each, saved)).map(([, each]) => each);
       const task = { kind: "verify", plan, others, earlier, original, runsMax: flags.runs } as const;
-      const verified = withEvidence(plan, await perform(pool, task, flags.timeBudget, interrupt.signal));
+      const verified = withEvidence(plan, await perform(pool, task, flags.timeBudget, work.signal));
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
       findings.push(finding);
-      status.clear();
+      work.clear();
       if (!flags.json) printLines(stdout, renderVerified(finding, page));
     }
   } finally {
-    status.clear();
-    interrupt.release();
+    work.release();
     await pool.close();
   }
   const result = verifyResult(findings);
   printLines(stdout, [flags.json ? JSON.stringify(result, null, 2) : verifySummary(result, page)]);
   printLines(stderr, problems);
   const isUnsaved = problems.length > 0 && result.verdict === "repaired";
-  return interrupt.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
+  return work.exitCode ?? (isUnsaved ? EXIT.usage : EXIT_CODES[result.verdict]);
 }
 
 function plansIn(files: readonly string[]): (readonly [id: string, plan: Plan])[] {

@@ -4,9 +4,10 @@
  */
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readSync, statSync } from "node:fs";
 import { createHash, type Hash } from "node:crypto";
-import { join, sep } from "node:path";
+import { join } from "node:path";
 import { allFiles } from "../ci/project-files.ts";
 import { LOCK_FILES } from "../ci/setup.ts";
+import { isInside } from "../ci/checkout.ts";
 
 /** The package.json scripts that npm, pnpm or Yarn run when they install a project. */
 const INSTALL_SCRIPTS = [
@@ -47,15 +48,13 @@ export function installHash({ root, packages, own }: Installation): string {
       .map((name) => join(folder, name)),
   );
   // Do not exclude an output folder that contains a package, as with `--reports .`.
-  const ownOnly = own.filter((path) => !packages.some((folder) => isWithin(folder, path)));
-  const isOwn = (path: string): boolean => ownOnly.some((each) => isWithin(path, each));
+  const ownOnly = own.filter((path) => !packages.some((folder) => isInside(path, folder)));
+  const isOwn = (path: string): boolean => ownOnly.some((each) => isInside(each, path));
   const hash = createHash("sha256");
   for (const path of [...new Set([...ofRepository.map((file) => join(root, file)), ...settings])].sort())
     if (!isOwn(path)) addFile(hash, path);
   return hash.digest("hex").slice(0, 32);
 }
-
-const isWithin = (path: string, folder: string): boolean => `${path}${sep}`.startsWith(`${folder}${sep}`);
 
 /** Lists a repository's files, including those inside submodules, which git lists as a single entry. */
 function filesIn(folder: string): string[] {

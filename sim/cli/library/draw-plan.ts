@@ -6,7 +6,7 @@ import { shown } from "../../engine/plan/load/load-problem.ts";
 import { type AnyPlan as Plan, withFormerNames } from "../../engine/contract/former-plan.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
-import { didYouMean, oneOf } from "../../engine/text/suggest.ts";
+import { didYouMean, oneOf, unknownName } from "../../engine/text/suggest.ts";
 import type { System } from "../../engine/contract/system.ts";
 import type { ReleasePaths } from "../../engine/contract/release.ts";
 import { adaptedInvariants } from "../../engine/registry/adapted-scenario.ts";
@@ -124,9 +124,7 @@ function requireSubject(policy: string, system: System, replication: number): vo
   if (problem !== null) throw new RangeError(`policy: ${problem}`);
   if (findSubject([system], policy) !== undefined) return;
   const { policies } = namesOf({ systems: [system], invariants: [] });
-  throw new RangeError(
-    `policy: expected ${oneOf("policies", policies)}, got "${name}"${didYouMean(name, policies)}`,
-  );
+  throw new RangeError(`policy: ${unknownName("policies", name, policies)}`);
 }
 
 function requireInvariant(name: string, known: readonly string[]): void {

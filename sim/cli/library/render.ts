@@ -7,10 +7,10 @@ import { EXPORT_KINDS, type ExportKind } from "../../campaign/report/export/kind
 import { htmlPage as pageOf, type PageOptions } from "../../campaign/report/html/index.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { outputPieces } from "../../engine/files/output.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import type { Replay } from "../../engine/trace/replay.ts";
 import { registryOf } from "../../engine/registry/outcome-registry.ts";
 import { registry } from "./registry.ts";
+import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 type Writer = PageOptions["writer"];
 
@@ -62,8 +62,4 @@ export function exportLines(kind: ExportKind, replay: Replay, writer?: Writer): 
 function replayGiven(given: Replay): Replay {
   if (given?.outcome?.plan !== undefined && Array.isArray(given.events)) return given;
   throw new RangeError(`expected the result of replay(plan), got ${shown(given)}`);
-}
-
-function thisWriter(): Writer {
-  return { code: packageVersion(), node: process.version };
 }

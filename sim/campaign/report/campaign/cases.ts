@@ -173,7 +173,6 @@ export function findingCommand(
   { policy, system, strategy, monitors, releases, seed, kind, name, violation, savedPlan }: Finding,
   file: string,
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
-  flags: readonly string[] = [],
 ): string {
   if (savedPlan !== undefined)
     return commandLine(["npx", "cache-sim", "replay", `reports/findings/${savedPlan}`, ...flags]);
@@ -184,7 +183,6 @@ export function findingCommand(
     ...releaseFlags(releases),
     ...invariants,
     ...(kind === "nondeterminism" ? ["--twice"] : []),
-    ...flags,
   ]);
 }
 

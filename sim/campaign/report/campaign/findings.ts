@@ -189,7 +189,9 @@ export interface SummarizedProblems extends Pick<BaselineComparison, "news" | "k
 
 /** Renders the closing summary. Its last line is the verdict, and for services the lines before it say what was tested. */
 export function campaignSummary(
-  report: CampaignReport,
+  report: Pick<CampaignReport, "rows" | "stoppedBy"> & {
+    readonly timings: Omit<CampaignReport["timings"], "rows">;
+  },
   { news, known, keptPlans, decidingBudgetMs, missing = null }: SummarizedProblems,
   page: Page,
   details?: ReportDetails,

@@ -106,8 +106,6 @@ class RunPage {
       },
       selected: () => this.selection.event,
       mask,
-      copyLine: () => byId("copy", HTMLElement).click(),
-      copyPlan: () => byId("copy-plan", HTMLElement).click(),
       violation: () => {
         const [first] = model.payload.violations;
         if (first !== undefined) this.lookAt(first);

@@ -1,5 +1,5 @@
 import { callDetail, debugCommand } from "./calls/call-detail.ts";
-import { actionButton, byId, element, fill, milliseconds, quiet } from "./dom.ts";
+import { actionButton, byId, element, fill, milliseconds, quiet, disclosure } from "./dom.ts";
 import { dataText, type RunModel } from "./run-model.ts";
 import type { Selection } from "./selection.ts";
 import type { StateChange, StateHistory } from "./states.ts";
@@ -64,7 +64,7 @@ function causes(
   const list = (events: readonly number[], id: string): Node =>
     element("ol", { class: "chain", id }, ...events.map((at) => causeItem(model, at, event, select)));
   const summary = `${before.length === own ? own : `The last ${before.length} of ${own}`} earlier causes`;
-  const earlier = element("details", {}, element("summary", {}, summary), list(before, "detail-earlier"));
+  const earlier = disclosure(summary, list(before, "detail-earlier"));
   return [
     element("h3", {}, "What led to it"),
     ...(own > 0 ? [earlier] : []),

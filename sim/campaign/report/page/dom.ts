@@ -48,6 +48,15 @@ export function quiet(text: string): HTMLElement {
   return element("p", { class: "quiet" }, text);
 }
 
+/** Creates a section that is closed until the reader clicks its summary. */
+export const disclosure = (summary: string, ...children: Children): HTMLElement =>
+  element("details", {}, element("summary", {}, summary), ...children);
+
+/** Creates the head and the body of a table. */
+export function tableParts(titles: readonly Node[], rows: readonly Node[]): Node[] {
+  return [element("thead", {}, element("tr", {}, ...titles)), element("tbody", {}, ...rows)];
+}
+
 export function actionButton(
   act: () => void,
   attributes: Readonly<Record<string, string>>,

@@ -231,7 +231,6 @@ export function drawChain(context: CanvasContext, { model, layout, view, colours
     dot(context, x, y, at === event ? 4.5 : 3.2);
   }
   const [x, y] = place(event);
-  context.strokeStyle = colours.accent;
   context.lineWidth = 2;
   context.beginPath();
   context.arc(x, y, 9, 0, 2 * Math.PI);

@@ -98,7 +98,6 @@ function drawRuler(context: CanvasContext, scene: Scene): void {
     context.fillText(text, x + 4, top + RULER / 2 - 1);
   }
   context.stroke();
-  context.globalAlpha = 0.5;
   context.beginPath();
   for (const [us] of ticks) {
     const x = Math.round(xOf(view, us)) + 0.5;

@@ -1,4 +1,13 @@
-import { actionButton, byId, copyButton, element, fill, milliseconds } from "./dom.ts";
+import {
+  actionButton,
+  byId,
+  copyButton,
+  element,
+  fill,
+  milliseconds,
+  disclosure,
+  tableParts,
+} from "./dom.ts";
 import type { PageExplanation, PageOdds, ReplicaTable } from "./payload.ts";
 import { countUpTo, type RunModel } from "./run-model.ts";
 import { decisiveView } from "./decisive-view.ts";
@@ -39,7 +48,7 @@ function storyView(model: RunModel, explanation: PageExplanation, select: (event
   const { decisive, story } = explanation;
   const list = storyList(model, explanation, select);
   if (decisive === undefined) return [list];
-  const folded = element("details", {}, element("summary", {}, `In detail: ${story.length} steps`), list);
+  const folded = disclosure(`In detail: ${story.length} steps`, list);
   return [decisiveView(decisive, select), ...(story.length > decisive.length ? [folded] : [])];
 }
 
@@ -73,19 +82,7 @@ function replicaView(table: ReplicaTable | null, select: (event: number) => void
       ...table.machines.map((each) => element("td", {}, each === machine ? text : "")),
     ),
   );
-  return [
-    element(
-      "details",
-      {},
-      element("summary", {}, table.title),
-      element(
-        "table",
-        { id: "replicas" },
-        element("thead", {}, element("tr", {}, ...titles)),
-        element("tbody", {}, ...rows),
-      ),
-    ),
-  ];
+  return [disclosure(table.title, element("table", { id: "replicas" }, ...tableParts(titles, rows)))];
 }
 
 function partList(
@@ -141,15 +138,8 @@ function oddsTable(odds: readonly PageOdds[]): Node {
   const titles = ["All choices redrawn from", "Fails", "Runs"].map((title) =>
     element("th", { scope: "col", class: "number" }, title),
   );
-  return element(
-    "details",
-    {},
-    element("summary", {}, "The curve over the diagram, in numbers"),
-    element(
-      "table",
-      { id: "odds", class: "narrow" },
-      element("thead", {}, element("tr", {}, ...titles)),
-      element("tbody", {}, ...rows),
-    ),
+  return disclosure(
+    "The curve over the diagram, in numbers",
+    element("table", { id: "odds", class: "narrow" }, ...tableParts(titles, rows)),
   );
 }

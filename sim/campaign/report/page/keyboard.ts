@@ -11,8 +11,6 @@ export interface Keyboard {
   /** Goes to the next or previous step in the explanation of the selected violation. */
   readonly stepStory: (by: 1 | -1) => void;
   readonly violation: () => void;
-  readonly copyLine: () => void;
-  readonly copyPlan: () => void;
 }
 
 type Action = (keyboard: Keyboard) => void;
@@ -35,8 +33,8 @@ const BINDINGS: readonly Binding[] = [
   [["v"], "v", "the violation", ({ violation }) => violation()],
   [["s"], "s", "next step of the story", ({ stepStory }) => stepStory(1)],
   [["S"], "Shift s", "previous step of the story", ({ stepStory }) => stepStory(-1)],
-  [["y"], "y", "copy the replay line", ({ copyLine }) => copyLine()],
-  [["Y"], "Shift y", "copy the plan", ({ copyPlan }) => copyPlan()],
+  [["y"], "y", "copy the replay line", () => byId("copy", HTMLElement).click()],
+  [["Y"], "Shift y", "copy the plan", () => byId("copy-plan", HTMLElement).click()],
   [["+", "="], "+", "zoom in", ({ timeline }) => timeline.zoom(2)],
   [["-", "_"], "−", "zoom out", ({ timeline }) => timeline.zoom(0.5)],
   [["0"], "0", "the whole run", ({ model, timeline }) => timeline.show(0, model.payload.endUs * 1.04)],

@@ -19,7 +19,6 @@ export interface Layout {
 
 export interface PlacedFault {
   readonly fault: PageFault;
-  readonly row: number;
   readonly y: number;
 }
 
@@ -72,7 +71,7 @@ function placeFaults(faults: readonly PageFault[], top: number): { placed: Place
       let row = freeFrom.findIndex((us) => us <= fault.startUs);
       if (row < 0) row = Math.min(freeFrom.length, FAULT_ROWS_MAX - 1);
       freeFrom[row] = Math.max(freeFrom[row] ?? 0, fault.endUs);
-      return { fault, row, y: top + row * FAULT_ROW };
+      return { fault, y: top + row * FAULT_ROW };
     });
   return { placed, rowCount: freeFrom.length };
 }

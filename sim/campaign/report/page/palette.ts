@@ -18,7 +18,6 @@ const NAMES = [
   "fault-ink",
   "heal",
   "lane",
-  "lit",
 ] as const;
 
 export type ColourName = (typeof NAMES)[number];

@@ -1,4 +1,4 @@
-import { actionButton, byId, element, milliseconds } from "./dom.ts";
+import { actionButton, byId, element, milliseconds, tableParts } from "./dom.ts";
 import { type RunModel, countUpTo } from "./run-model.ts";
 
 const ROWS = 50;
@@ -39,10 +39,8 @@ export function createTableView(model: RunModel, select: (event: number) => void
     );
     // The table holds only one page, so tell screen readers the total number of rows.
     table.setAttribute("aria-rowcount", String(events.length + 1));
-    table.replaceChildren(
-      element("thead", {}, element("tr", {}, ...titles)),
-      element("tbody", {}, ...shown.map((event, row) => rowOf(event, first + row))),
-    );
+    const rows = shown.map((event, row) => rowOf(event, first + row));
+    table.replaceChildren(...tableParts(titles, rows));
   }
 
   function rowOf(event: number, row: number): HTMLElement {

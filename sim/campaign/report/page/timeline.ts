@@ -7,15 +7,9 @@ import { CLIENT_ROW, createLayout, type Layout } from "./layout.ts";
 import { countBins, drawOverview } from "./overview.ts";
 import { type Colours, readColours } from "./palette.ts";
 import type { RunModel } from "./run-model.ts";
-import type { Filter, Selection } from "./selection.ts";
 import { panned, showing, usAt, type View, xOf, zoomed } from "./view.ts";
 
-export interface TimelineState {
-  readonly selection: Selection;
-  readonly mask: Uint8Array;
-  readonly filter: Filter;
-  readonly isFiltered: boolean;
-}
+export type TimelineState = Pick<Scene, "selection" | "mask" | "filter" | "isFiltered">;
 
 /** The space-time diagram. It redraws itself when something changes, and reports clicks. */
 export class Timeline {

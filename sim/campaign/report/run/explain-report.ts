@@ -5,7 +5,7 @@ import type { CallReporter } from "../calls/call-reporter.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
-import { renderReplicaTable, replicaTable } from "./replica-table.ts";
+import { renderReplicaTable, explainedReplicas } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
@@ -52,18 +52,10 @@ export function renderReruns(
   page: Page,
   isFull = false,
 ): string[] {
-  const { violation } = explanation;
   const { style } = page;
   return [
     ...furtherStepLines(explanation, printed, describe, page, isFull),
-    ...renderReplicaTable(
-      replicaTable(
-        explanation.followedKey ?? violation.key,
-        explanation.replicaChanges,
-        explanation.incarnations,
-      ),
-      page,
-    ),
+    ...renderReplicaTable(explainedReplicas(explanation), page),
     "",
     style.strong("When it was decided: the failure rate if all later random choices are redrawn"),
     ...noReturnLines(explanation, describe, page),

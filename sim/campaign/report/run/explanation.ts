@@ -1,10 +1,10 @@
 import type { DescribeEvent } from "../../../engine/contract/system.ts";
 import type { FailureExplanation } from "../../explain/explain.ts";
 import type { DecisiveStep, ReplicaTable } from "../page/payload.ts";
-import { replicaTable } from "./replica-table.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
+import { explainedReplicas } from "./replica-table.ts";
 
 /** A failure's explanation as display text, shared by the report formats. Contains only plain data. */
 export interface Explanation {
@@ -59,11 +59,7 @@ export function explanationOf(explained: FailureExplanation, describe: DescribeE
     story: steps.map(({ step, text }) => ({ text, event: step.event })),
     decisive,
     storyLeftOut: leftOut,
-    replicas: replicaTable(
-      explained.followedKey ?? violation.key,
-      explained.replicaChanges,
-      explained.incarnations,
-    ),
+    replicas: explainedReplicas(explained),
     odds: noReturn.odds.map(({ fromUs, runs, failures }) => ({
       fromUs: fromUs === Number.POSITIVE_INFINITY ? null : fromUs,
       runs,

@@ -7,6 +7,7 @@ import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
+import type { FailureExplanation } from "../../explain/explain.ts";
 
 const ROWS_MAX = 30;
 const CELL_WIDTH_MIN = 12;
@@ -66,4 +67,10 @@ export function renderReplicaTable(table: ReplicaTable | null, { style, width }:
     style.faint(head),
     ...lines.map((line) => line.trimEnd()),
   ];
+}
+
+/** The table for the key that an explanation follows. */
+export function explainedReplicas(explained: FailureExplanation): ReplicaTable | null {
+  const { followedKey, violation, replicaChanges, incarnations } = explained;
+  return replicaTable(followedKey ?? violation.key, replicaChanges, incarnations);
 }

@@ -5,12 +5,15 @@ import { createLineWriter } from "../../../engine/trace/canonical-line.ts";
 import type { Replay } from "../../../engine/trace/replay.ts";
 import { TRACE_FORMAT, TRACE_VERSION, type TraceHeader } from "../../../engine/trace/trace-format.ts";
 import { withoutSecrets } from "../../../engine/trace/without-secrets.ts";
+import { packageVersion } from "../../../engine/files/package-files.ts";
 
 /** The versions of cache-sim and Node.js that wrote a trace. `node` has the format of `process.version`. */
 export interface Writer {
   readonly code: string;
   readonly node: string;
 }
+
+export const thisWriter = (): Writer => ({ code: packageVersion(), node: process.version });
 
 /** The lines of a trace file: a header, then the canonical line of each event, without secrets. */
 export function* traceLines(replay: Replay, writer: Writer): Generator<string> {

@@ -1,4 +1,4 @@
-import { actionButton, element, milliseconds } from "../dom.ts";
+import { actionButton, element, milliseconds, disclosure, tableParts } from "../dom.ts";
 import { frameText } from "./call-detail.ts";
 import { changedRowsView } from "./changed-rows.ts";
 import type { PageCall, PageRace, PageStep, PageStory } from "./payload.ts";
@@ -33,10 +33,7 @@ export function storyView(
     ...(observation === null ? [] : [element("p", { class: "observation" }, observation)]),
     ...(race === null
       ? [list, ...foldControl(steps, items)]
-      : [
-          raceTable(race, calls, requestOf, select),
-          element("details", {}, element("summary", {}, "With times, faults and logs"), list),
-        ]),
+      : [raceTable(race, calls, requestOf, select), disclosure("With times, faults and logs", list)]),
     ...(rows === null ? [] : changedRowsView(rows, calls, select)),
     ...(alternatives.length === 0 ? [] : [element("h3", {}, "Also seen")]),
     ...alternatives.map(({ text, call }) => rowButton({ call, event: -1 }, select, cell("said", text))),
@@ -94,7 +91,6 @@ function raceTable(
     "table",
     { id: "race" },
     element("caption", { class: "quiet" }, "Side by side, in the order in which they were answered"),
-    element("thead", {}, element("tr", {}, ...titles)),
-    element("tbody", {}, ...lines),
+    ...tableParts(titles, lines),
   );
 }
