@@ -71,12 +71,14 @@ export interface Operation extends RegisterView {
   /** When the system must have responded: the time of the call plus the deadline. */
   readonly deadlineUs: number;
   /**
-   * Set in a run that measures performance, if the client's own machine was down and it called another one. `callUs` and
+   * Set in a run that measures performance, if the client's own machine was down or its region has none. `callUs` and
    * `returnUs` are then the times at the called `machine`.
    */
   readonly remote?: {
     /** The client's own machine, which determines its location in the network. */
     readonly home: string;
+    /** The client's region, if that has no machines. `home` is then a machine of the nearest zone. */
+    readonly region?: string;
     readonly dueUs: number;
     /** When the response reached the client, or the client gave up. */
     readonly receivedUs: number;

@@ -106,6 +106,13 @@ export const eventBudgetSchema = z.number().min(0.001).max(1_000_000);
 
 export const CLIENTS_MAX = 10_000;
 
+const clientSchema = z.strictObject({
+  id: clientName,
+  machine: name,
+  /** Set if the client is in a region without machines. `latencies` has the one-way latency to each zone. */
+  region: z.strictObject({ name, latencies: z.record(name, latencySchema) }).optional(),
+});
+
 /** The protocol name for clients that call the system directly, as an embedding program does. */
 export const CALLS = "calls";
 
@@ -259,7 +266,7 @@ export const planSchema = z.strictObject({
   origin: originSchema.optional(),
   /** If this is set, the operations before the final reads are requests to an application, which calls the system and the origin. */
   application: applicationSchema.optional(),
-  clients: z.array(z.strictObject({ id: clientName, machine: name })).max(CLIENTS_MAX),
+  clients: z.array(clientSchema).max(CLIENTS_MAX),
   /**
    * The protocol in which clients talk to a server on their machine. By default they call the system
    * directly.

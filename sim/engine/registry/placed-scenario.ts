@@ -18,7 +18,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
   if (system.machines === undefined) return scenario;
   const { services, outside = [], clients } = system.machines;
   const losesDisks = services.some((machine) => system.survives?.("disk-loss", machine) === true);
-  const { cluster, network } = scenario;
+  const { cluster } = scenario;
   const machines = [...services, ...outside, clients];
   const zones = Object.fromEntries(
     Object.entries(cluster.zones ?? {}).flatMap(([zone, members]) => {
@@ -62,7 +62,11 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
     };
   }
 
-  const { crossZone, links = [], ...base } = without(withRegionLinks(network), "messages", "near", "corrupt");
+  const {
+    crossZone,
+    links = [],
+    ...base
+  } = without(withRegionLinks(scenario), "messages", "near", "corrupt");
   return {
     ...scenario,
     cluster: {

@@ -1,9 +1,10 @@
-/** Client calls in a performance measurement. They may overlap, and they cross the network if the client's own machine is down. */
+/** Client calls in a performance measurement. They may overlap, and they cross the network if the client has no running machine. */
 import type { RunRecord } from "../contract/invariant.ts";
-import type { PlanOperation } from "../contract/plan.ts";
-import { memoized } from "../kernel/collections.ts";
+import type { Plan, PlanOperation } from "../contract/plan.ts";
+import { memoized, sumOf } from "../kernel/collections.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
+import { latencySampler } from "../world/network/latency.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import { type Calls, CLIENT_PATIENCE_MS, type OnEnd, type RecordedOperation } from "./calls.ts";
 import type { WindowMeter } from "./window-meter.ts";
@@ -19,6 +20,8 @@ export interface Measuring {
   readonly areClientsEmbedded: boolean;
 }
 
+type ClientRegion = Plan["clients"][number]["region"];
+
 const NO_RESPONSE: OperationAnswer = { result: "indeterminate", error: "deadline" };
 
 export function createMeasuredCalls(
@@ -32,19 +35,39 @@ export function createMeasuredCalls(
    */
   const sessions = new Map<string, { readonly idle: string[]; added: number }>();
   const draw = createDraw(plan.seed).at("client-network");
-  const latencyUs = (from: string, to: string, quantile = 0.5): number =>
-    world.network.latencyUs(world.machine(from), to, quantile);
+  const regions = new Map(plan.clients.map(({ id, region }) => [id, region]));
   const at = (atUs: number, work: () => void): void =>
     void kernel.schedule(atUs, kernel.cause.hash, WORLD_LANE, kernel.cause, work);
 
-  /** The reachable machine with the shortest round trip from `home`, or null. Ties go to the next machine after `home`. */
-  function nearestTo(home: string): string | null {
+  /** The latencies of a request and its response. Network faults lie between machines, so they spare a region without any. */
+  function legsUs(
+    home: string,
+    region: ClientRegion,
+    machine: string,
+    out = 0.5,
+    back = 0.5,
+  ): [number, number] {
+    const model = region?.latencies[world.places.zoneOf(machine) ?? ""];
+    if (model !== undefined) {
+      const sampleMs = latencySampler(model);
+      return [Math.round(1000 * sampleMs(out)), Math.round(1000 * sampleMs(back))];
+    }
+    const { network } = world;
+    return [
+      network.latencyUs(world.machine(home), machine, out),
+      network.latencyUs(world.machine(machine), home, back),
+    ];
+  }
+
+  /** The reachable machine with the shortest round trip, or null. Ties go to `home`, and then to the next machine after it. */
+  function nearestTo(home: string, region: ClientRegion): string | null {
     const { machines } = plan.cluster;
     const place = machines.indexOf(home);
+    const first = region === undefined ? place + 1 : place;
     let [nearest, nearestUs]: [string | null, number] = [null, Infinity];
-    for (const machine of [...machines.slice(place + 1), ...machines.slice(0, place)]) {
+    for (const machine of [...machines.slice(first), ...machines.slice(0, place)]) {
       const roundTripUs = world.machine(machine).isUp
-        ? latencyUs(home, machine) + latencyUs(machine, home)
+        ? sumOf(legsUs(home, region, machine), (us) => us)
         : Infinity;
       if (roundTripUs < nearestUs) [nearest, nearestUs] = [machine, roundTripUs];
     }
@@ -54,17 +77,22 @@ export function createMeasuredCalls(
   function callRemotely(planned: PlanOperation, home: string, session: string, done: OnEnd): void {
     const dueUs = kernel.nowUs;
     const givesUpUs = dueUs + calls.grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
-    const machine = nearestTo(home);
+    const region = regions.get(planned.client);
+    const machine = nearestTo(home, region);
     const own = draw.at(planned.id);
+    const legsNowUs = (): [number, number] =>
+      machine === null
+        ? [0, 0]
+        : legsUs(home, region, machine, own.uniform("request"), own.uniform("response"));
     function respond(answer: OperationAnswer, recorded: RecordedOperation): void {
-      const backUs = machine === null ? 0 : latencyUs(machine, home, own.uniform("response"));
+      const [, backUs] = legsNowUs();
       const receivedUs = Math.min(kernel.nowUs + backUs, givesUpUs);
-      recorded.remote = { home, dueUs, receivedUs };
+      recorded.remote = { home, dueUs, receivedUs, ...(region && { region: region.name }) };
       at(Math.max(kernel.nowUs, receivedUs), () =>
         done(receivedUs < givesUpUs ? answer : NO_RESPONSE, recorded),
       );
     }
-    const outUs = machine === null ? 0 : latencyUs(home, machine, own.uniform("request"));
+    const [outUs] = legsNowUs();
     at(dueUs + outUs, () => calls.dispatch(null, planned, respond, machine, session));
   }
 
@@ -81,7 +109,8 @@ export function createMeasuredCalls(
     }
     const home = homes.get(client) as string;
     const machine = calls.chooseMachine(client);
-    if (machine === home || !areClientsEmbedded) calls.dispatch(null, planned, end, machine, session);
+    const isLocal = machine === home && regions.get(client) === undefined;
+    if (isLocal || !areClientsEmbedded) calls.dispatch(null, planned, end, machine, session);
     else callRemotely(planned, home, session, end);
   };
 }

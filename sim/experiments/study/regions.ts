@@ -4,6 +4,25 @@ import { readLatency, writeLatency } from "../../engine/check/measures/availabil
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
+import { type ClientPlace, clientCounts } from "../../engine/plan/scenario/client-places.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { createPlaces } from "../../engine/world/network/places.ts";
+
+export interface ClientShare extends ClientPlace {
+  /** False for a region without machines, whose clients call the nearest zone. */
+  readonly hasMachine: boolean;
+}
+
+/** The shares that the places of `workload.from` really get, which whole clients may round. */
+export function clientSharesOf({ cluster, workload: { from = [], clients } }: Scenario): ClientShare[] {
+  const places = createPlaces(cluster.machines, cluster.zones);
+  const counts = clientCounts(from, clients);
+  return from.map(({ place }, index) => ({
+    place,
+    share: (counts[index] ?? 0) / clients,
+    hasMachine: places.knows(place),
+  }));
+}
 
 export interface RegionSamples {
   readonly region: string;
@@ -23,9 +42,14 @@ export interface RegionLatency {
 /** An operation belongs to the region of its client, even if a machine elsewhere served it. */
 export function samplesByRegion(outcome: Outcome): RegionSamples[] {
   const { plan, record } = outcome;
-  return Object.entries(plan.cluster.zones ?? {}).map(([region, machines]) => {
-    const history = record.history.filter(({ machine, remote }) =>
-      machines.includes(remote?.home ?? machine),
+  const places = createPlaces(plan.cluster.machines, plan.cluster.zones);
+  const names = new Set([
+    ...places.zones.keys(),
+    ...plan.clients.flatMap(({ region }) => region?.name ?? []),
+  ]);
+  return [...names].map((region) => {
+    const history = record.history.filter(
+      ({ machine, remote }) => (remote?.region ?? places.zoneOf(remote?.home ?? machine)) === region,
     );
     const part = { ...outcome, record: { ...record, history } };
     return { region, reads: asHistogram(readLatency(part)), writes: asHistogram(writeLatency(part)) };

@@ -7,7 +7,7 @@ import type { Drift } from "./drift.ts";
 import type { Estimate } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { ConditionParts } from "./study.ts";
-import type { RegionLatency } from "./regions.ts";
+import type { ClientShare, RegionLatency } from "./regions.ts";
 
 export interface StudyRow {
   readonly condition: string;
@@ -53,6 +53,8 @@ export interface StudyRow {
   readonly timeline?: Timeline;
   /** The result of the safe-load search, if the study ran one under this condition. */
   readonly safeLoad?: SafeLoad;
+  /** Where the clients were. Set only if the workload has `from`. */
+  readonly clients?: readonly ClientShare[];
   /** The median latencies in each region. Set only if the network has regions. */
   readonly regions?: readonly RegionLatency[];
   /**

@@ -16,7 +16,7 @@ import {
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
-import { latencyByRegion } from "./regions.ts";
+import { clientSharesOf, latencyByRegion } from "./regions.ts";
 import { timelineOf } from "../../engine/check/measures/timeline.ts";
 import { areWithinError, cpuModelOf } from "./model-error.ts";
 import type { BrokenTally, StudyRow } from "./study-row.ts";
@@ -114,6 +114,7 @@ export function tabulate(
       timeline: timelineOf(overTime),
       ...(drifts.length > 0 && { drifts }),
       durationMs: phases.safetyMs + phases.settleMs,
+      ...(scenario.workload.from !== undefined && { clients: clientSharesOf(scenario) }),
       ...(regions.length > 0 && { regions }),
       readMs: latencies(figures(cell, names.indexOf("read-p50"))),
       writeMs: latencies(figures(cell, names.indexOf("write-p50"))),

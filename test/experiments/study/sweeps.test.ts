@@ -59,7 +59,7 @@ test.each([
   ["y: read-p50", "y: read-p5", /:13:.*did you mean "read-p50"/],
   ["[availability]", "[cpu-skew]", /:17:.*no CPU costs/],
   [", eu: { asia: 200ms }", "", /:16:.*no round-trip time between "eu" and "asia"/],
-  ["wide: {", "wide: { cluster: { machines: 2 },", /:16:.*3 regions need as many machines/],
+  ["wide: {", "wide: { cluster: { machines: 2 },", /:16:.*has no machine, and so no clients/],
   ["wide: {", "wide: { cluster: { zones: 3 },", /:16:.*cluster.zones has z1, z2, z3/],
 ])("a sweep with %s changed to %s is rejected with the line number", (from, to, problem) => {
   const loaded = loadStudy(STUDY.replace(from, to), "s.yaml", knownNames);

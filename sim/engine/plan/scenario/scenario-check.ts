@@ -29,6 +29,7 @@ import { aimsAtLeader } from "../../world/faults/leader-faults.ts";
 import { type FaultSpec, windowOf } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS } from "./scenario-workload.ts";
 import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
+import { divisionProblem } from "./client-places.ts";
 import { regionNames, roundTripMs } from "./scenario-regions.ts";
 import { checkOrigin } from "./scenario-check-origin.ts";
 import { OPERATIONS_MAX } from "../../contract/traffic.ts";
@@ -203,10 +204,10 @@ function checkLocations(scenario: Scenario): ContentProblem[] {
         "only a measurement waits for the election of a chosen leader: add measure: true",
       ),
     ];
-  const check = (path: Path, names: readonly string[] | undefined): ContentProblem[] => {
-    const unknown = checkPlaces(path, names, cluster);
-    if (names === undefined || unknown.length > 0) return unknown;
-    const machines = machinesAt(createPlaces(cluster.machines, cluster.zones), names);
+  const check = (path: Path, name: string | undefined): ContentProblem[] => {
+    const unknown = checkPlaces(path, name, cluster);
+    if (name === undefined || unknown.length > 0) return unknown;
+    const machines = machinesAt(createPlaces(cluster.machines, cluster.zones), [name]);
     return machines.every((machine) => cluster.spares.includes(machine))
       ? [
           problem(
@@ -216,9 +217,13 @@ function checkLocations(scenario: Scenario): ContentProblem[] {
         ]
       : [];
   };
+  const { from = [], clients } = workload;
+  const clientRegions = regionsWithoutMachines(scenario);
+  const division = from.length === 0 ? null : divisionProblem(from, clients);
   return [
-    ...check(["workload", "from"], workload.from),
-    ...check(["cluster", "leader"], cluster.leader === undefined ? undefined : [cluster.leader]),
+    ...from.flatMap(({ place }) => (clientRegions.includes(place) ? [] : check(["workload", "from"], place))),
+    ...(division === null ? [] : [problem(["workload", "from"], division)]),
+    ...check(["cluster", "leader"], cluster.leader),
   ];
 }
 
@@ -440,7 +445,13 @@ function checkRegions(scenario: Scenario): ContentProblem[] {
   return message === null ? [] : [problem(["network", "regions", "roundTrips"], message)];
 }
 
-function regionsProblem({ cluster, network: { regions, crossZone, links = [] } }: Scenario): string | null {
+function regionsWithoutMachines({ cluster: { zones = {} }, network: { regions } }: Scenario): string[] {
+  return regions === undefined ? [] : regionNames(regions).filter((name) => !Object.hasOwn(zones, name));
+}
+
+function regionsProblem(scenario: Scenario): string | null {
+  const { cluster, network, workload } = scenario;
+  const { regions, crossZone, links = [] } = network;
   if (regions === undefined) return null;
   const names = regionNames(regions);
   const most = Math.floor(Math.sqrt(LINK_RULES_MAX - links.length));
@@ -450,13 +461,13 @@ function regionsProblem({ cluster, network: { regions, crossZone, links = [] } }
     if (to !== undefined)
       return `no round-trip time between "${from}" and "${to}": add it, or check their spelling`;
   }
-  if (names.length > cluster.machines.length) {
-    return `${names.length} regions need as many machines, got ${cluster.machines.length}: raise cluster.machines`;
-  }
   const zones = Object.keys(cluster.zones ?? {});
-  if (zones.length !== names.length || !names.every((name) => zones.includes(name))) {
+  if (!zones.every((zone) => names.includes(zone))) {
     return `the regions are ${names.join(", ")}, but cluster.zones has ${zones.join(", ")}: use the same names, or take cluster.zones out`;
   }
+  const [empty] = regionsWithoutMachines(scenario);
+  if (empty !== undefined && workload.from === undefined)
+    return `"${empty}" has no machine, and so no clients: give it a machine, or say in workload.from where the clients are`;
   return crossZone?.latency === undefined
     ? null
     : "these times replace crossZone.latency: take one of them out";

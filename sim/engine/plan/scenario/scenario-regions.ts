@@ -6,6 +6,7 @@ import { z } from "zod";
 import { nameSchema } from "../../contract/plan.ts";
 import type { LatencyModel } from "../../world/network/latency.ts";
 import type { NetworkOptions } from "../../world/network/network-settings.ts";
+import type { Zones } from "../../world/network/places.ts";
 import { duration, share } from "../../world/quantities/quantity.ts";
 
 const roundTrip = duration.refine((ms) => ms > 0 && ms <= 3_600_000, "expected more than 0ms and at most 1h");
@@ -24,7 +25,7 @@ export const scenarioRegions = z
   })
   .describe(
     "Machines, and with them the clients, are assigned to the regions round-robin, unless cluster.zones places them. Within a " +
-      "region, `latency` applies.",
+      "region, `latency` applies. A region without machines can have clients: see workload.from.",
   );
 
 export type Regions = z.infer<typeof scenarioRegions>;
@@ -55,9 +56,13 @@ export function inRegions<Cluster extends { machines: string[]; zones?: Record<s
 }
 
 /** Converts regions to link rules for a plan. The scenario's own link rules come last, so they take precedence. */
-export function withRegionLinks({ regions, ...network }: RegionalNetwork): Omit<NetworkOptions, "zones"> {
+export function withRegionLinks(scenario: {
+  readonly network: RegionalNetwork;
+  readonly cluster: { readonly zones?: Zones };
+}): Omit<NetworkOptions, "zones"> {
+  const { regions, ...network } = scenario.network;
   if (regions === undefined) return network;
-  const names = regionNames(regions);
+  const names = regionNames(regions).filter((name) => Object.hasOwn(scenario.cluster.zones ?? {}, name));
   const links = names.flatMap((from) =>
     names.flatMap((to) => {
       const ms = roundTripMs(regions, from, to);
@@ -65,6 +70,14 @@ export function withRegionLinks({ regions, ...network }: RegionalNetwork): Omit<
     }),
   );
   return { ...network, links: [...links, ...(network.links ?? [])] };
+}
+
+/** The one-way latency between a region and each other one. If the two directions differ, it is their mean. */
+export function latenciesFrom(regions: Regions, from: string): Record<string, LatencyModel> {
+  const others = regionNames(regions).filter((name) => name !== from);
+  const meanMs = (to: string): number =>
+    ((roundTripMs(regions, from, to) ?? 0) + (roundTripMs(regions, to, from) ?? 0)) / 2;
+  return Object.fromEntries(others.map((to) => [to, oneWay(meanMs(to) / 2, regions.jitter)]));
 }
 
 function oneWay(ms: number, jitter: number): LatencyModel {

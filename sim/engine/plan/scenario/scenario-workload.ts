@@ -1,4 +1,4 @@
-import { amongShape } from "../../world/faults/fault-places.ts";
+import { clientPlaces, fittingClientCount } from "./client-places.ts";
 import { z } from "zod";
 import { CALLS } from "../../contract/plan.ts";
 import {
@@ -177,7 +177,11 @@ export const scenarioWorkload = z
       .enum(["poisson", "even"])
       .optional()
       .describe("How the arrivals of `rate` are spaced. Default: poisson."),
-    from: amongShape.among.describe("The regions, zones or machines where the clients are. Default: all."),
+    from: clientPlaces
+      .optional()
+      .describe(
+        "The regions, zones or machines where the clients are: one, a list with equal shares for its entries, or shares such as { eu: 70%, us: 30% }. Default: all machines.",
+      ),
     protocol: z
       .string()
       .min(1)
@@ -262,8 +266,11 @@ export const scenarioWorkload = z
 
 export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurement: boolean) {
   const trace: ScenarioTrace | undefined = input.trace;
+  const { from, clients } = input;
+  // If the rate alone decides the load, adding clients changes nothing but the shares.
+  const mayAddClients = clients > 0 && input.rate !== undefined && (input.operations ?? trace) === undefined;
   return {
-    clients: input.clients,
+    clients: from !== undefined && mayAddClients ? fittingClientCount(from, clients) : clients,
     /** The number of operations per client. With a rate, this is only an upper limit. */
     operations:
       input.operations ??
@@ -271,7 +278,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
     ...(input.rate !== undefined && {
       rate: { ...input.rate, arrivals: input.arrivals ?? "poisson" },
     }),
-    ...(input.from !== undefined && { from: input.from }),
+    ...(from !== undefined && { from }),
     ...keysOf(input),
     ...operationsOf(input),
     /** Milliseconds from a response to the client's next operation. Undefined if clients act at fixed times. */

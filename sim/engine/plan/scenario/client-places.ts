@@ -1,0 +1,66 @@
+/** Divides the clients among the places of `workload.from`. All clients send at the same rate, so their numbers decide the shares. */
+import { z } from "zod";
+import { CLIENTS_MAX } from "../../contract/plan.ts";
+import { groupBy, sumOf } from "../../kernel/collections.ts";
+import { share } from "../../world/quantities/quantity.ts";
+
+export interface ClientPlace {
+  /** The name of a region, a zone or a machine. */
+  readonly place: string;
+  readonly share: number;
+}
+
+/** The largest accepted difference between a requested share and the one that whole clients give. It lets 33% mean a third. */
+const SHARE_ERROR_MAX = 0.005;
+
+const placeName = z.string().min(1).max(64);
+
+export const clientPlaces = z
+  .union([placeName, z.array(placeName).min(1).max(1000), z.record(placeName, share)], {
+    error: "expected a place, a list of places, or their shares such as { eu: 70%, us: 30% }",
+  })
+  .transform((given): ClientPlace[] => {
+    if (typeof given === "string") return [{ place: given, share: 1 }];
+    if (!Array.isArray(given))
+      return Object.entries(given).flatMap(([place, part]) => (part > 0 ? { place, share: part } : []));
+    const repeats = [...groupBy(given, (place) => place)];
+    return repeats.map(([place, { length }]) => ({ place, share: length / given.length }));
+  })
+  .refine(
+    (places) => Math.abs(sumOf(places, (each) => each.share) - 1) <= SHARE_ERROR_MAX * places.length,
+    "expected shares that add up to 100%",
+  );
+
+/** The number of clients in each place, by the largest remainder method. */
+export function clientCounts(places: readonly ClientPlace[], clients: number): number[] {
+  const total = sumOf(places, (each) => each.share);
+  const exact = places.map((each) => (clients * each.share) / total);
+  const left = clients - sumOf(exact, Math.floor);
+  const remainders = exact
+    .map((count, index) => ({ index, rest: count % 1 }))
+    .sort((a, b) => b.rest - a.rest);
+  const roundedUp = new Set(remainders.slice(0, left).map(({ index }) => index));
+  return exact.map((count, index) => Math.floor(count) + Number(roundedUp.has(index)));
+}
+
+/** The smallest number of clients, from `least` on, that gives each place its share and at least one client. */
+export function fittingClientCount(places: readonly ClientPlace[], least: number): number {
+  const total = sumOf(places, (each) => each.share);
+  for (let clients = least; clients < CLIENTS_MAX; clients++) {
+    const counts = clientCounts(places, clients);
+    const errors = places.map((each, index) => (counts[index] ?? 0) / clients - each.share / total);
+    if (!counts.includes(0) && errors.every((error) => Math.abs(error) <= SHARE_ERROR_MAX)) return clients;
+  }
+  return CLIENTS_MAX;
+}
+
+/** Says why the clients cannot be divided among the places, or returns null. Equal shares may differ by one client. */
+export function divisionProblem(places: readonly ClientPlace[], clients: number): string | null {
+  if (clients === 0) return null;
+  const fitting = fittingClientCount(places, clients);
+  const empty = places[clientCounts(places, clients).indexOf(0)]?.place;
+  const advice = fitting > clients ? `set workload.clients to ${fitting}` : "raise its share";
+  if (empty !== undefined) return `"${empty}" would get no client: ${advice}`;
+  const areEqual = places.every((each) => each.share === places[0]?.share);
+  return areEqual || fitting === clients ? null : `${clients} clients cannot have these shares: ${advice}`;
+}
