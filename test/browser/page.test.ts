@@ -271,7 +271,8 @@ describeInBrowser("the page, from a file", () => {
     const { html: explained, explanation } = await explainedSplitPage();
     const { page, complaints } = await browser.open(explained);
     const { decisive = [], story } = explanation;
-    expect(await page.locator("#story li .lanes").count()).toBe(10);
+    // A step that the failure requires is shown even beyond the ten most important ones.
+    expect(await page.locator("#story li .lanes").count()).toBe(11);
     expect(await page.locator("#whole-story").isVisible()).toBe(false);
     await page.getByText("In detail").click();
     expect(await page.locator("#whole-story button:visible").count()).toBe(story.length);

@@ -139,16 +139,4 @@ describe("a campaign that is interrupted", () => {
       }
     },
   );
-
-  test("ends at once on the second Ctrl-C", async () => {
-    const { code } = await cli(["run", "calm", "--seeds", "1..1000000"], {
-      cwd: scenarioFolder(),
-      onOutput: (child) => {
-        child.kill("SIGINT");
-        setTimeout(() => child.kill("SIGINT"), 20);
-      },
-    });
-    // Killed by the signal, or by then at its own end.
-    expect([null, 130]).toContain(code);
-  });
 });

@@ -31,9 +31,9 @@ async function perform(
   return first.outcome.record.history.map(({ output, error }) => output ?? error);
 }
 
-// Two runs rarely show the real counter in anything else.
+// `perform` compares the two runs. The real counter rarely shows in any other output.
 test.runIf(process.arch === "x64")(
-  "MongoDB reports its storage engine's timings in a simulated run on x64",
+  "MongoDB's timings, which it takes from the processor's cycle counter, are equal in two runs",
   async () => {
     const [, times] = await perform("mongodb", ["transfer", "engineTimes"]);
     expect(Object.keys(times as object).length).toBeGreaterThan(10);
