@@ -11,7 +11,7 @@ import { simulatorFile } from "../nodejs/host/paths.ts";
 export interface BackendRun extends TroubleSource {
   /** Returns the run's host name registry. Available once the run has begun. */
   readonly names: () => Names;
-  /** Whether an idle server may skip its background timers. Plans saved without the rule `idle-sleep` keep the old behaviour. */
+  /** Whether an idle server may skip its background timers. False when replaying a plan saved without the `idle-sleep` rule. */
   readonly sleepsWhenIdle: boolean;
   /** Whether an idle server's periodic work may be delayed. Plans saved without the rule `slow-idle-ticks` keep the old behaviour. */
   readonly hasSlowTicks?: boolean;

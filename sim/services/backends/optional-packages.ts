@@ -41,7 +41,7 @@ export function findPackages<const Packages extends readonly string[]>(
 export function findPackage(wanted: string, from: string): string | null {
   const oldest = OLDEST[nameOf(wanted)] ?? "0";
   const isUsable = (file: string): boolean => {
-    // The simulator does not track reads of the package's files, so reading its version here is what detects an update.
+    // Read the version through `projectFiles`, which records the read, so that a package update invalidates saved results.
     const version = packageAround(projectFiles, dirname(file))?.version;
     return typeof version !== "string" || version.localeCompare(oldest, "en", { numeric: true }) >= 0;
   };

@@ -29,10 +29,7 @@ export interface Origin extends Scope {
 
 export interface Attribution {
   origin: Origin;
-  /**
-   * How `origin` was found: from the `stack` of the write, or from user code that ran earlier (`context`). A response may correct
-   * both, but not `certain`.
-   */
+  /** How `origin` was found: from the `stack` that sent the call, or from earlier user code (`context`). Only `certain` is final. */
   evidence: "context" | "stack" | "certain";
   readonly activity: string;
 }

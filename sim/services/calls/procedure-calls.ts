@@ -80,7 +80,7 @@ const BY_MESSAGE: Rules = [
 
 function errorStatus(error: unknown, usual: number, depth: number): number {
   const { message, extensions, path } = fieldsOf(error);
-  // An error at a deeper path means that the operation ran, and only a nested field of its result failed.
+  // An error in a nested field means that the operation ran and only part of its result failed, so treat it as a server error.
   if (Array.isArray(path) && path.length > depth) return 500;
   const own = fieldsOf(extensions);
   const stated = [own, own["http"], own["originalError"], own["response"], own["exception"], error]

@@ -32,7 +32,7 @@ export function hasEffect(
     ofReads.map((each) => countOf(each, place)).toSorted((a, b) => a - b)[(ofReads.length - 1) >> 1] ?? 0;
   return changes.some(
     ({ place, target }) =>
-      // Ignore bookkeeping writes unless the request's label names them, since sessions or logs may be the service's real data.
+      // Ignore writes to session or log tables, unless the route's name mentions them, which makes them the service's real data.
       label.toLowerCase().includes(BOOKKEEPING.exec(target)?.[0].toLowerCase() ?? "") &&
       countOf(changes, place) > usualCount(place),
   );

@@ -98,7 +98,7 @@ export class EffectWatcher {
     };
   }
 
-  /** Lists the readable stores' rows without watching them. Call it inside an event; the list is filled before time advances. */
+  /** Returns a list that is filled with all readable stores' rows before virtual time advances. Call it inside a simulation event. */
   readContents(): readonly Description[] {
     const rows: Description[] = [];
     for (const each of this.stores)

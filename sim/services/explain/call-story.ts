@@ -116,7 +116,7 @@ function lossOf(
   const untilUs =
     operations.length === 0 ? Infinity : Math.max(...operations.map(({ returnUs }) => returnUs));
   const own = lost.findLast(({ operation }) => ids.has(operation));
-  // Earlier losses count too, because a torn end of a file corrupts whatever is appended later.
+  // Fall back to writes lost before these operations began, because a partly written file end corrupts what is appended later.
   const firstUs = Math.min(...operations.map(({ callUs }) => callUs));
   const earlier = lost.filter(({ lostAt }) => lostAt.timeUs <= untilUs);
   return own ?? earlier.find(({ lostAt }) => lostAt.timeUs >= firstUs) ?? earlier.at(-1);

@@ -41,7 +41,7 @@ function rowCountOf({ protocol, kind, access, action, answer }: Call): number | 
   const isSql = protocol === "postgres" || protocol === "mysql";
   if (answer === null || answer.isError || access.writes.length === 0 || !(isSql || protocol === "mongodb"))
     return null;
-  // These counts mislead: `WITH` reports the rows of its last SELECT, and a MySQL upsert counts an updated row twice.
+  // Ignore misleading row counts: `WITH` reports the rows of its last SELECT, and a MySQL upsert counts an updated row twice.
   if (/^with\b/i.test(kind) || (protocol === "mysql" && action?.write === "upsert")) return null;
   const digits = ROW_COUNT.exec(isSql ? answer.summary.replace(/\{.*/s, "") : answer.summary)
     ?.slice(1)

@@ -1,4 +1,4 @@
-/** Converts a draft into the arguments of `program()`, `postgres()` and so on, for both the boots and the machine file. */
+/** Converts a draft system into the arguments of `program()`, `postgres()` and so on, to start it or to write its file. */
 import { serverProblem } from "../backends/installed/software.ts";
 import { NEEDS } from "../backends/needs.ts";
 import type { ServiceProgram } from "../machine-file/service-system.ts";

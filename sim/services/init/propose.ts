@@ -198,7 +198,7 @@ function callableIn(given: GivenOperations | undefined): Route[] {
   return all.filter((route) => isWriteKind(route.label) && !unwanted.has(route) && !changesAccount(route));
 }
 
-/** Turns the recording and the known routes into the machine file's operations. An existing request file is never overwritten. */
+/** Builds the operations to test from a recording and the known routes. An existing file of requests is never overwritten. */
 async function withRecording(
   discovery: Discovery,
   from: string | undefined,

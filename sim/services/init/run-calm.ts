@@ -1,4 +1,4 @@
-/** Tries out hand-written operations in a run without faults, like `run calm --seed 1`. */
+/** Tries out hand-written operations in one run of the fault-free `calm` scenario with seed 1. */
 import { fileURLToPath } from "node:url";
 import { untestedIn } from "../../engine/check/untested.ts";
 import type { System } from "../../engine/contract/system.ts";

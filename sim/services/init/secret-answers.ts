@@ -22,7 +22,7 @@ export const secretVariables = ({ env = {}, account }: Answers): Variables =>
 
 interface Known {
   readonly ofRecording: Readonly<Variables> | undefined;
-  /** The account variables that `--setup` commands may refer to. */
+  /** The environment variables that hold the test account's credentials. `--setup` commands may refer to them. */
   readonly account: Readonly<Variables>;
   /** The secrets stored by earlier runs of `init`. */
   readonly kept: Readonly<Variables>;

@@ -126,7 +126,7 @@ const isBlank = (name: string, value: string | undefined): boolean =>
     /^[<[{].*[>\]}]$|^(?:your|add|insert)[-_ ]/i.test(value) &&
     !value.includes("://"));
 
-/** The core settings of an installed server package. It reads hundreds of other variables, which could switch on integrations. */
+/** Variables to set for a third-party server package: port, database and secrets. Its many others could enable integrations. */
 const OF_PRODUCT =
   /^(?:(?:APP|SERVER|HTTP)_)?(?:PORT|SECRET(?:_KEY)?)$|(?:^|_)(?:DB|DATABASE)_|(?:JWT|SESSION|COOKIE|ENCRYPTION)_\w*(?:SECRET|KEY|TOKEN)$/;
 
@@ -178,7 +178,7 @@ export function fillVariables(app: App, seen: Seen, boot: Boot<Api>, isFirst: bo
   ].map(([, a, b, c]) => a ?? b ?? c ?? "");
   const lacksLogin = isFirst && result?.login?.problem !== undefined && app.hasSetupPage !== true;
   const blank = Object.keys(variables).filter((name) => isBlank(name, variables[name]));
-  // Replace credentials that come from `.env`, since those secret values cannot be written into the machine file's login.
+  // If no login worked, replace the credentials from `.env`, since secret values cannot be written into the generated file.
   const hidden = lacksLogin
     ? Object.keys(app.secrets).filter((name) => FIRST_ACCOUNT.test(name) || KEY_VARIABLE.test(name))
     : [];

@@ -127,7 +127,7 @@ function judge(
     return { status, question: { problem, ways: ["from", "env"] } };
   }
   if (recorded !== undefined) return { status, question: { problem: refused, ways: before("env") } };
-  // With so few writes working, one more flag is unlikely to fix the rest, so suggest a recording.
+  // If only a few writes work, another command-line flag is unlikely to fix the rest, so suggest recording real requests.
   if (isFew && writes.workedCount > 0)
     return {
       status,

@@ -11,7 +11,7 @@ const SHARE = 0.3;
 const SEARCH_SHARE = 0.25;
 /** With a real database, ending the survey and searching one pair take about this long. A short budget reserves it too. */
 const SEARCH_MS_MIN = 10_000;
-/** After this share of the budget, the first stage of a race search stops surveying as soon as it has a route to race. */
+/** After this fraction of the time budget, the first round of race testing stops probing routes as soon as it has one to test. */
 const FIRST_STAGE_SHARE = 0.1;
 /** If the time budget has grown by this factor, saved progress is discarded and all operations are tried again. */
 const MORE_TIME = 1.5;
@@ -67,7 +67,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       ...catalog,
       isCut: true,
       skipped: [...(catalog.skipped ?? []), ...labels.map((request) => ({ request, why: UNSURVEYED }))],
-      // A first stage gives no advice, because the next stage surveys more operations.
+      // Add no note about unprobed operations in the first round of testing, because the next round probes more of them.
       notes: [...noteOf(`${UNSURVEYED} (${advice})`, catalog.isFirstStage ? [] : labels), ...catalog.notes],
     }));
   };

@@ -80,7 +80,7 @@ function cacheFor(file: string, settings: RedisSettings): Fallback | undefined {
     const env = {
       PHYXIUS_HOST: "0.0.0.0",
       ...(password === undefined ? { PHYXIUS_PROTECTED_MODE: "no" } : { PHYXIUS_PASSWORD: password }),
-      // The recorded server may be durable, and a fallback must not lose writes that it would keep.
+      // Enable the journal unless persistence is off, so that this substitute for Redis keeps the writes that Redis would keep.
       ...(settings.persistence !== "none" && { PHYXIUS_JOURNAL: "journal" }),
     };
     return {

@@ -108,7 +108,7 @@ function withBeginning<S extends System>(system: S, begin: (world: BuiltWorld) =
   };
 }
 
-/** Measures one start. Returns null if the service never goes quiet. @param state receives the stored data if the start is long */
+/** Measures one startup. Returns null if the service never goes idle. @param state receives the stored data if startup is slow */
 async function watchStart(
   { services, deployment, assemble }: SystemParts,
   { variant, readyMs, isAborted }: Conditions,

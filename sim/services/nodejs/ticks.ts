@@ -38,7 +38,7 @@ export const tickReplacements: readonly Replacement[] = [
     } as Call;
   }),
 
-  // TLS calls `onread` once for each record that it decrypts.
+  // TLS calls `onread` once for each record that it decrypts, so run the `process.nextTick` queue after each call.
   replaceMethod(TLSSocket.prototype, "_init", (original: Call): Call => {
     return function init(this: { readonly _handle: { onread: Call } }, ...args) {
       Reflect.apply(original, this, args);

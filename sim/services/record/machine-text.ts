@@ -1,4 +1,4 @@
-/** Generates the machine file for a recording. `forward` keeps the recorded addresses working, so we need not parse any config. */
+/** Generates a recording's system definition. Its `forward` option keeps recorded addresses working, so no config is parsed. */
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { isRandom } from "../../engine/text/secret-names.ts";
 import { NEEDS } from "../backends/needs.ts";
@@ -42,7 +42,7 @@ export interface MachineTextInputs {
 
 export interface MachineText {
   readonly text: string;
-  /** The text without the parts that a new recording may update in an existing file. */
+  /** `text` without the parts that a later recording is allowed to update in an existing file. */
   readonly fixedText: string;
   /** The secret values that the text refers to by name, for `keepSecrets` to store. */
   readonly secrets: Variables;

@@ -69,7 +69,7 @@ function primaryOf(seen: SeenProcess): SeenProcess {
 /** Returns the program that clients call, followed by its workers and the servers that it calls. Empty if no request was served. */
 export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
   const started = all.filter(({ launch }) => launch !== undefined && launch.argv.length > 0);
-  // Group by port or environment too, since a variable may decide whether the same file runs as the server or a worker.
+  // Identifies a program. The key includes the port or environment, since one file may run as either the server or a worker.
   function keyOf(seen: SeenProcess): string {
     const primary = primaryOf(seen);
     const { argv, cwd } = primary.launch as Launch;
@@ -141,7 +141,7 @@ export function variablesOf(starts: readonly SeenProcess[], { shell, mentions }:
   const isNamed = variablesNamedBy(starts);
   function isRelevant(name: string, isSetByCommand: boolean): boolean {
     if (!/^[\w.-]+$/.test(name) || OF_THIS_COMPUTER.test(name)) return false;
-    // Keep npm and launcher variables only if the project mentions them. Packages read npm's tokens just to download addons.
+    // Keep npm and launcher variables only if the project's own code mentions them. Packages read them just to download addons.
     if (/^npm_/i.test(name) || OF_THE_LAUNCHER.test(name)) return mentions(name);
     return isSetByCommand || READ_BY_NODE.test(name) || isNamed(name) || mentions(name);
   }

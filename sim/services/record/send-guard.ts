@@ -75,7 +75,7 @@ export class SendGuard {
     if (template.isRead || !this.mayBeForeign(slot)) return undefined;
     const failed = this.creations.find(({ step }) => !this.accepted.has(step.name));
     if (failed !== undefined) return `may depend on ${failed.step.name}, which did not succeed`;
-    // During the recording, the id may have belonged to a row that an earlier step created. Here it could be someone else's.
+    // If an earlier step created this kind of row, the recorded id probably meant that row. Now it could be someone else's row.
     const nouns = new Set(
       template.step.path.split("/").flatMap((segment) => nounsOf({ ...template.step, path: `/${segment}` })),
     );
@@ -96,7 +96,7 @@ export class SendGuard {
     const listAt = values.findIndex((value) => Array.isArray(value));
     const row = listAt < 0 ? values.at(-2) : values[values.findLastIndex(Array.isArray) + 1];
     if (leavesOf(row).some(([, value]) => this.madeUpTexts.has(value))) return false;
-    // A read of one row returns only that row and its children, so they are ours if the id in its path is.
+    // Reading one row returns only that row and its children, so we created them if we created the id in the request's path.
     if (source.isRead) {
       const parent = linksOf(source).findLast((each) => each.place.part === "path");
       return parent === undefined || this.mayBeForeign(parent);
@@ -106,7 +106,7 @@ export class SendGuard {
       const isSame = isId(id) && String(id) === String(this.valueOf(content));
       return isSame && isTarget(each, source) && this.mayBeForeign(each);
     });
-    // A write may respond with the whole collection, including rows that we did not create.
+    // A write may respond with a whole collection, so an id taken from that list may belong to a row that we did not create.
     const isInCollection =
       listAt >= 0 &&
       (values[listAt] as unknown[]).length > 1 &&

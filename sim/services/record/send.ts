@@ -44,9 +44,9 @@ export interface SendReport {
   readonly skipped: string[];
 }
 
-/** Picks one value wherever the simulator would try several. A `find` placeholder stays unresolved if no value is known for it. */
+/** Builds a request with one fixed value wherever a simulation would try several. An unknown `{{find}}` stays unresolved. */
 function fixedTemplateOf(step: RecordedStep, origin: string | undefined): Template {
-  // Strip `=?` from `find` placeholders, since `templateOf` would guess the id 1 if the recorded value is missing.
+  // Strip `=?` from `{{find}}` placeholders, since `templateOf` would guess the id 1 if the recorded value is missing.
   const template = templateOf(
     withPlaceholders(step, (text) => (text.startsWith("find.") ? text.replace(`=${RECORDED_ID}`, "") : text)),
   );
@@ -69,7 +69,7 @@ async function sendEachOnce(user: User, signal: AbortSignal): Promise<SendReport
   const report: SendReport = { rejected: [], skipped: [] };
   function send(template: Template): Promise<Sent> {
     if (template.step.isSignIn) return user.sendToSignIn(template, caller);
-    // Use a seed that the simulator does not use, since its database copy may contain the rows that this send creates.
+    // Use a seed that simulations never use, since their database copy may already contain the rows that this request creates.
     const seed = `send ${template.step.name}`;
     return user.send(
       template,

@@ -14,7 +14,7 @@ import { isStore, type Peer, storeKey } from "../databases/live/peer.ts";
 import { copyExtension } from "./stores/store-machine.ts";
 import { Capture } from "./tests/capture.ts";
 
-/** The size limit for one database. Every search has to load the copy and roll back writes in it. */
+/** The size limit for one recorded database, since every test run has to load its copy and roll back writes in it. */
 export const STORE_BYTES_MAX = 256_000_000;
 /** A copy may be larger than the database limit, since it is text and the database's size is only an estimate. */
 const COPY_BYTES_MAX = 2 * STORE_BYTES_MAX;

@@ -179,7 +179,7 @@ export function noteLinks(
   const [path, lastPath] = [join(root, name), lastOf(root, file, name)];
   const own = textAt(path);
   if (learned.length === 0 || own === undefined) return;
-  // Keep only references whose keys are public: a response key may be personal data, and this file is committed.
+  // Keep only references through keys that are known from source code: a key may be personal data, and this file is committed.
   const sources = readSources({ folders: [root], loaded: code.map((each) => resolve(root, each)) });
   const isPublic = (key: string): boolean =>
     /^[\w-]+$/.test(key) && (OWN_ID.test(key) || sources.packagesHaveName?.(key) === true);

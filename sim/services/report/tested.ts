@@ -110,7 +110,7 @@ export function testedLines(rows: readonly CampaignRow[]): string[] {
   const tested = listedTested(rows).map((each) =>
     hasOnlySearches ? withRandomFaultKindsJoined(each) : each,
   );
-  // A search that ran out of time may have results even though no run finished, so fall back to its progress lines.
+  // If time ran out before any run finished, the searches may still have results, so report their progress instead.
   return tested.length === 0 ? trialLines(rows) : [...linesOf(PARTS, tested), ...unchangedLines(rows)];
 }
 

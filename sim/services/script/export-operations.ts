@@ -69,7 +69,7 @@ export class ExportOperations {
     return operation;
   }
 
-  /** Whether an earlier operation on the same key restricts this one's result. Without such a pair the model has nothing to check. */
+  /** Whether an earlier operation on the same key constrains this one's result. If none ever does, there is nothing to check. */
   private conflicts(operation: ExportOperation, kind: string): boolean {
     const earlier = memoized(this.earlier, operation.key, () => new Set());
     const others = [...earlier];
@@ -102,8 +102,8 @@ export class ExportOperations {
   }
 
   /**
-   * Lists what the calls left untested.
-   * @param hasOtherSuccess whether an HTTP request or a machine file operation has succeeded, or the final audit must succeed
+   * Lists what the calls to exports left untested. @param hasOtherSuccess whether an HTTP request or a machine file operation has
+   * succeeded, or the final audit must succeed
    */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const { model, succeeded, errors } = this;

@@ -22,7 +22,7 @@ export class RouteResults {
     return this.working.size > 0;
   }
 
-  /** @param hasOtherSuccess whether a call of `sim.program` has succeeded */
+  /** Lists the routes that never succeeded. @param hasOtherSuccess whether a call of `sim.program` has succeeded */
   gaps(hasOtherSuccess: boolean): Gap[] {
     const hasSuccess = this.hasSuccess || hasOtherSuccess;
     // A 404 on a GET may be intended, since tests often read an item to assert that it does not exist.

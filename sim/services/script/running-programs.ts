@@ -62,7 +62,7 @@ export class RunningPrograms {
     state.tasks.clear();
   }
 
-  /** Whether an inline system's program is still in its top-level `await`. That may never end, so there is a time limit. */
+  /** Whether a program defined in the test file is still in its top-level `await`. That may never end, so there is a time limit. */
   isStarting(name: string): boolean {
     // A server shipped with the simulator is ready once its port is open, because its top-level `await` lasts until it shuts
     // down.

@@ -11,7 +11,7 @@ import { createTripwire } from "../../engine/kernel/tripwire.ts";
 type Runtime = Pick<Host, "tripwire" | "quiescence">;
 
 export interface ScriptTurns extends Runtime {
-  /** Switches to the script's environment for the current event, until its promise jobs have run. */
+  /** Switches the globals from the programs' to the test script's, until the current event's promise jobs have run. */
   readonly beginTurn: () => void;
 }
 
@@ -19,7 +19,7 @@ export function createScriptTurns(programs: Runtime): ScriptTurns {
   const script = { tripwire: createTripwire(() => null), quiescence: createQuiescence() };
   /** Removes the guards that redirect the script's globals to virtual time. Null while the script is not running. */
   let removeGuards: (() => void) | null = null;
-  /** Stops guarding the modules that the script imports. Set from when the script first runs until the simulation pauses. */
+  /** Stops redirecting the script's imports to virtual time. Set from the script's first run until the simulation pauses. */
   let restoreImports: (() => void) | null = null;
 
   function endTurn(): void {

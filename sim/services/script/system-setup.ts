@@ -162,7 +162,7 @@ function scriptPlan(drawn: Plan): Plan {
     clients: [],
     operations: [],
     phases: { healMs: DURATION_MS_MAX, settleMs: DURATION_MS_MAX, endMs: DURATION_MS_MAX },
-    // Drop the rule that delays operations until the programs have started, because the script driver waits for that itself.
+    // Remove `await-startup`, which delays operations until the programs have started, because the script's driver waits itself.
     rules: drawn.rules?.filter((rule) => rule !== "await-startup"),
   };
 }

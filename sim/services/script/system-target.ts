@@ -192,7 +192,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     if (host === undefined || tap === undefined || request.faults === undefined) return undefined;
     const calls = new ProgramCalls(run, this.prepared.system.definition, host, this.clients.trackedCalls);
     tap.listen(calls.listener);
-    // Finding source lines is slow, so do it only in the fault-free run that precedes a sweep over all single faults.
+    // Finding source lines is slow, so do it only in the fault-free run that precedes trying each possible fault in turn.
     if (request.isSweep === true && request.faults.length === 0) tap.traceSources(true);
     return calls;
   }

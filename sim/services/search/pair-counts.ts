@@ -37,7 +37,7 @@ export function pairCounts(
 ): Partial<JobTally> {
   const routes = judgedSeed === null ? [] : (pairs[judgedSeed - 1]?.routes ?? []);
   const writes = requests?.writes;
-  // A write that never succeeded does not count as searched.
+  // A route counts as tested only if this request pair uses it and it has succeeded at least once.
   const isSearched = (label: string): boolean =>
     routes.includes(label) && requests?.worked.includes(label) === true;
   const counts = {
@@ -65,7 +65,7 @@ export function pairCounts(
   return { [COUNTS_FIELD[scenario]]: counts };
 }
 
-/** Recounts early race results against the full catalog of request pairs, which was built after those races ran. */
+/** Recomputes the counts of races that ran before the full list of request pairs (`whole`) was known. */
 export function recounted(part: SeedResults, whole: TrialCatalog): SeedResults {
   const { pairs = 0, orders = 0, ordersExpected = 0, table = [] } = part.tally.races ?? {};
   let { races } = pairCounts(whole, null, { pairs, orders, ordersExpected, table });

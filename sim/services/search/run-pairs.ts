@@ -64,7 +64,7 @@ function withSurveyed(tally: JobTally, { requests }: TrialCatalog): JobTally {
   };
 }
 
-/** The part of a search run's tally that belongs to no single pair. */
+/** The statistics of a search run that describe the run as a whole, and not one of the request pairs that it tested. */
 function sharedTally(seed: number, search: Outcome, catalog: TrialCatalog): JobTally {
   const tally = withSurveyed(tallyTrials(seed, search), catalog);
   return { ...tally, seedCount: 0, untested: undefined, warnings: undefined };

@@ -122,7 +122,7 @@ export class AfterEffects {
     for (const [at, read] of reads.entries()) {
       const only = (each: Observation): Observation => ({ ...each, reads: each.reads.slice(at, at + 1) });
       const usual = atFirst && only(atFirst);
-      // The service keeps state in memory if the request changed a read's response and a rollback does not restore it.
+      // If a read's response still shows the request's effect after the database rollback, the service keeps state in memory.
       if (this.showsUntouched(read, { ...only(again), effects: [] }, usual)) continue;
       if (this.showsUntouched(read, await this.observe([], [read]), usual)) continue;
       isRemembered = true;

@@ -1,4 +1,4 @@
-/** Distinguishes amounts, such as a balance or stock level, from counters by how requests change them. */
+/** Distinguishes amounts, such as a balance or stock level, from counters, based on how requests change them. */
 import { jsonOf } from "../workloads/openapi/json.ts";
 import { type Observation, sentCallsIn } from "./observation.ts";
 import { valuesIn } from "./outcome.ts";

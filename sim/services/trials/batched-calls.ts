@@ -22,7 +22,7 @@ const PARTNERS_MAX = 3;
 /** `batched with data` means that the batch contains values from the requests, and that none of them is lost. */
 type Delivery = "per request" | "batched" | "batched with data";
 
-/** A route counts as batched only if no operation calls it for each request. */
+/** Finds third-party routes that the service calls in batches. A route is excluded if any operation calls it per request. */
 export async function findBatchedCalls(survey: Survey): Promise<Log[]> {
   const { runner } = survey.afterEffects;
   const logs: Log[] = [];
@@ -86,7 +86,7 @@ function deliveredCountIn(seen: Observation, table: string): number {
     ...valuesIn(answers.map(({ input }) => input)),
     ...valuesIn([stored, answers.map(({ body }) => body)]).filter(isDistinctive),
   ].filter((value) => (typeof value === "string" || typeof value === "number") && !isTime(value));
-  // A non-JSON body is a single string with the values of all requests, so count substrings.
+  // Count the request values in a string as substrings, because a non-JSON body holds the values of all requests in one string.
   const countIn = (leaf: string): number =>
     sumOf([...new Set(ofRequests.map(String))], (value) =>
       isDistinctive(value) ? leaf.split(value).length - 1 : Number(leaf === value),

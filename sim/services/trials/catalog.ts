@@ -125,7 +125,7 @@ function catalogOf(
   const { firstCount, isFirstStage, obligations } = listing.races;
   const { survey } = system;
   const testsRepeat = (pair: ListedPair): boolean => operationsOf(pair).some((f) => system.isRepeat(f));
-  // Repeats of a recorded request go last, so that each kind of request is searched once first.
+  // Pairs that use a later recording of a route go last, so that each route is tested once before any is tested twice.
   const listed = [...pairs.filter((each) => !testsRepeat(each)), ...pairs.filter(testsRepeat)];
   const { ignore = [] } = settings[SETTINGS_FIELD[scenario]] ?? {};
   const { notes: uncompared, ...ignored } = leftOut[scenario];

@@ -12,7 +12,7 @@ import { storedMovementsIn, type Trend, trendsIn } from "./trends.ts";
 
 /** Amounts are tried in powers of ten, so this many repeats of the largest accepted one exceed the limit. */
 const REPEATS_MAX = 12;
-/** The maximum number of repeats for reaching a limit that the stored numbers predict. */
+/** The most times that a request is repeated to reach a limit that stored numbers predict, such as a stock level. */
 const DISTANT_REPEATS_MAX = 500;
 /** How often to repeat a request whose limit may be hard-coded. Enough for the common limit of 100. */
 const UNSEEN_REPEATS = 102;
@@ -32,7 +32,7 @@ interface Survey {
 
 export interface Limits {
   readonly reached: readonly Limit[];
-  /** Whether the operation reads and changes an amount, but no repeat was rejected, so its limit remains untested. */
+  /** Whether the operation checks and changes an amount, such as a balance, but repeating it never reached that amount's limit. */
   readonly hasUntested: boolean;
 }
 
@@ -98,7 +98,7 @@ async function findNearLimits(
   const acceptedCount = usual.limit === null ? 0 : usual.limit[0].before.length - of.before.length + 1;
   const all = [usual];
   const unlimited: Unlimited[] = [];
-  // A number may have to differ between requests, as a seat number does.
+  // If repeats were rejected at once, retry with different numbers, since a number such as a seat may have to be unique.
   if (acceptedCount <= 1 && requestOf({ values: 1 }) !== requestOf({ values: 1, offset: 0 }))
     all.push(await repeatUntilRejected(survey, of, {}));
   // Also vary one number at a time, since others may have to stay fixed, like the event id in a seat booking.
@@ -110,7 +110,7 @@ async function findNearLimits(
       amount: (value < 0 ? -1 : 1) * 10 ** power,
       offset: 0,
     });
-    // The repeats above have covered the amounts below their sum.
+    // Start at the first power of ten above the total that the repeated requests sent, since smaller amounts are covered.
     const lowest = powerAbove(Math.abs(value) * Math.max(1, acceptedCount));
     if (requestOf(changeAt(lowest + UNSEEN_POWERS)) === requestOf({ offset: 0 })) continue;
     const power = await largestAcceptedPower(survey, of, changeAt, lowest);

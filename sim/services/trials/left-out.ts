@@ -31,7 +31,7 @@ export async function findLeftOut(
   const { operations } = survey;
   const { isState } = stateFilter(background);
   const usages = operations.map((each) => usageOf(each, site, each.seen.effects.filter(isState)));
-  // Checking repeatability costs a request, so do it only for operations that write to a doubtful log.
+  // Find tables that may not really be logs. Only operations that write to them are sent again to test repeatability.
   const doubtful = logsOf(usages, patternOf).filter(
     ({ isOnlyForRaces, reason }) => isOnlyForRaces || reason === "counter",
   );

@@ -10,7 +10,7 @@ import { PairList } from "./races/pairs.ts";
 import { isRepeat } from "./repeated-requests.ts";
 import type { Survey } from "./survey.ts";
 
-/** The size of the first stage. It is small, because only one worker searches these pairs while the others wait for the rest. */
+/** The number of request pairs tested before the rest are listed. It is small, because only one worker is busy meanwhile. */
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {

@@ -8,7 +8,7 @@ import { changesIn, growsByOne, type RowUpdate } from "./updates.ts";
 
 /** The observed storage accesses and effects of one operation. */
 export interface Usage {
-  /** True for a login or a rejected request, which may store nothing but a log entry. */
+  /** True for a request that is used only to test races: a login or a rejected request, which may store nothing but a log entry. */
   readonly isOnlyForRaces: boolean;
   readonly isRead: boolean;
   readonly isRepeatable: boolean;
@@ -32,7 +32,7 @@ export const LOG_REASONS = {
 export interface Log {
   readonly table: string;
   readonly reason: keyof typeof LOG_REASONS;
-  /** Ignore the table only for races: it is a ledger or has one writer, so an extra entry is harmless but a lost one may matter. */
+  /** True if only race tests ignore the table. It is a ledger or has one writer, so an entry lost to a fault may matter. */
   readonly isOnlyForRaces: boolean;
 }
 

@@ -119,8 +119,8 @@ export function idleTransactionsIn({ calls }: Observation): LiveCall[] {
 export const isTurnedAway = ({ status }: TrialResponse): boolean => [401, 403, 429].includes(status);
 
 /**
- * A rejected request's calls to data that an accepted request wrote. If there are any, a 429 comes from a stored quota, which a
- * rollback resets. An in-memory rate limiter makes no calls.
+ * Returns a rejected request's calls to data that an accepted request wrote. If there are any, its 429 comes from a stored quota,
+ * which a rollback resets, and not from an in-memory rate limiter.
  */
 export function quotaCallsOf({ operation }: TrialResponse, seen: Observation): LiveCall[] {
   if (seen.effects.length === 0) return [];

@@ -21,7 +21,7 @@ export interface Profile {
   /** The tables, collections, key patterns and paths that the request reads. */
   readonly reads: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
-  /** Whether the request changes a file or SQLite database. Such a write may be invisible, and may follow the last call. */
+  /** Whether the request changes a file or SQLite database. Such a write makes no network call, and may come after the last one. */
   readonly storesLocally: boolean;
   /** Whether the request never waits, so that no other request can interleave with it. */
   readonly isAtomic: boolean;
@@ -62,7 +62,7 @@ export function profileOf(
   isIgnored: (table: string) => boolean,
 ): Profile {
   const answer = answers[index] as TrialResponse;
-  // Skip WebSocket pushes to clients, which have no response to hold back.
+  // Skip WebSocket messages pushed to clients, since they have no response that could be delayed to pause the request.
   const calls = backendCallsOf(all, answer.operation).filter(
     ({ to, request }) => !(to === CLIENTS && request.protocol === "websocket"),
   );
@@ -144,7 +144,7 @@ function offsetsMs({ answer: { tookMs }, waits }: Profile, isThorough: boolean):
   return [0, ...spread, ...later.slice(-POINTS_MAX)];
 }
 
-/** The waits at which to pause. If the request makes calls and stores nothing locally, pausing at those calls covers its waits. */
+/** Chooses non-network waits at which to pause a request. None are needed if it makes network calls and stores nothing locally. */
 function heldWaits({ calls, waits: all }: Profile, holdMs: number): HoldPoint[] {
   const waits = all.filter(({ kind }) => kind !== "timer");
   const isStoring = ({ kind }: Wait): boolean => kind === "file write" || kind === "sqlite";

@@ -47,7 +47,7 @@ export function chooseRepeats(
   };
 }
 
-/** Fingerprints a request series by its statuses, calls and source lines. Data is ignored, so five tickets left equals four. */
+/** Fingerprints a series of requests by statuses, calls and source lines. Data, such as the remaining stock, is ignored. */
 function behaviorOf({ answers, calls, waits = [], effects }: Observation): string {
   function stepsOf({ operation, status, isAccepted }: TrialResponse): string {
     const made = backendCallsOf(calls, operation).map(signatureOf);
@@ -109,7 +109,7 @@ export class RepeatedWrites {
     return proximity;
   }
 
-  /** @param like an already probed write of the same kind, which shows how long to wait for background work */
+  /** Sends operation `f` and returns a fingerprint of its behavior. @param like a similar write, whose settling time is reused */
   private async probe(f: string, before: readonly PlanOperation[], like: Surveyed): Promise<string> {
     const known = this.behaviors.get(f);
     if (known !== undefined) return known;

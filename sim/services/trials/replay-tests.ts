@@ -56,7 +56,7 @@ export async function replayTests(
     runner.site.calls.traceSources(true);
     const seen = await runner.observe(alone(planned(trialRequestOf(request.id), request.id)));
     runner.site.calls.traceSources(false);
-    // Include all provider calls, since one on a pooled connection may be attributed to an earlier request.
+    // Include every call to a third-party API, since one on a pooled connection may be attributed to an earlier request.
     const toProviders = runner.requester
       .callsSince(seen.calls[0]?.sentAt.timeUs ?? Infinity)
       .filter(({ to }) => runner.site.roleOf(to) === "provider");

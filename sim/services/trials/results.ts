@@ -36,7 +36,7 @@ export interface PairResult {
   /** The key by which suspected failures are merged into one finding. */
   readonly cause?: string;
   readonly faults?: readonly FaultCount[];
-  /** The result counts for a race or a sequence, with one entry per distinct request of the pair. */
+  /** The test counts for a race or a request sequence, with one entry for each distinct request. */
   readonly races?: readonly RaceCount[];
   /** How long the run waited for scheduled jobs. */
   readonly watchedMs?: number;
@@ -71,7 +71,7 @@ export interface TriedPair extends Omit<
 > {
   /** The first failure, or else the first warning. The finding's `invariant` names the check that it belongs to. */
   readonly suspect: { readonly warning: string | undefined; describe(): TrialFinding } | null;
-  /** Further failures of the pair, with other causes. */
+  /** Builds the findings for the request pair's other failures, whose causes differ from that of `suspect`. */
   readonly others?: () => TrialFinding[];
 }
 

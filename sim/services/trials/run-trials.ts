@@ -91,7 +91,7 @@ export async function runTrials(
     const isReported = suspect !== null && !isAccepted;
     pairs.push({
       ...result,
-      // Prefix the cause with the route, so that each route is confirmed separately: a finding lists all affected routes.
+      // Prefix the cause with the route's name, so that each route is confirmed separately and the finding can list them all.
       ...(isReported && { cause: `${name} ${result.cause ?? ""}` }),
       ...(pair.fault === undefined && { races: raceCounts(labels, { ...result, suspect }, isAccepted) }),
       isSuspect: isReported && warning === undefined,

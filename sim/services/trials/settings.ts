@@ -13,7 +13,7 @@ export interface RaceSettings {
   readonly ignore?: readonly string[];
   /** Tables or fields, such as `"notes.version"`, to compare even though the search would ignore them by default. */
   readonly compare?: readonly string[];
-  /** Hand-written operations that run once, in this order, before all trials, for example to log in and create test data. */
+  /** Hand-written operations that run once, in this order, before any race is tested, for example to log in and create test data. */
   readonly setup?: readonly string[];
   /** Set to 2 if the hand-written operations act as the `user` that they are given. Default: 1. */
   readonly users?: 1 | 2;

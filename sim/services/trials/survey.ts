@@ -119,7 +119,7 @@ export class Survey {
       const styles = Array.from({ length: source.styleCount }, (_, style) => ({ ...USUAL_CHOICE, style }));
       const answers = await this.addFirst(source, f, styles, []);
       if (answers === null) continue;
-      // Prefer request styles that did not get a 400 or 422: they are well-formed, and may succeed in another state.
+      // Keep the request variants that did not get a 400 or 422: they are well-formed, and may succeed in another state.
       const valid = styles.filter((_, at) => ![400, 422].includes(answers[at]?.status ?? 0));
       const choices = (valid.length > 0 ? valid : styles).slice(0, 2);
       const elsewhere = places
@@ -166,7 +166,7 @@ export class Survey {
   ): Promise<TrialResponse | null | undefined> {
     const { session } = source;
     this.ofTests = source.ofTests;
-    // Restart once, since it is not yet known which replayed writes changed a program's memory.
+    // Restart once after replaying the recording, since it is not yet known which of its writes left state in a program's memory.
     if (session?.isWrite(f) === true && !this.hasLeftReplay) {
       this.hasLeftReplay = true;
       this.runner.requireRestart();
@@ -244,7 +244,7 @@ export class Survey {
       const [first, second] = [await this.variant(a, {}, before), await this.variant(b, {}, before)];
       if (first === null || second === null) continue;
       found = [first, second];
-      // An undo may be accepted before the request that it undoes, but does nothing there.
+      // Stop only if both requests still have their usual effect: an undo may be accepted too early, and then does nothing.
       if (this.stores(first) === this.stores(a) && this.stores(second) === this.stores(b)) break;
     }
     return found;

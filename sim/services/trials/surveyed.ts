@@ -38,7 +38,7 @@ export interface Surveyed extends Candidate {
 
 export const referencesOf = ({ input }: PlanOperation): string[] => referencesIn(input);
 
-/** Whether the operation is a write that all searches may send, not just the race search. */
+/** Whether the operation is a write that is not restricted to race testing. */
 export const isPlainWrite = (of: Pick<Surveyed, "isRead" | "isOnlyForRaces">): boolean =>
   !of.isRead && !of.isOnlyForRaces;
 
@@ -74,7 +74,7 @@ export function singleNumberChanges({ source, request: { f }, choice }: Surveyed
     .filter((change) => ![requestOf({}), requestOf({ offset: 0 })].includes(requestOf(change)));
 }
 
-/** The id of the resource that `read` refers to, if `write` creates such resources and its state has all else that the read needs. */
+/** The id of the request that created `read`'s resource, if `write` is the same operation and has `read`'s other prerequisites. */
 export function createdIdIn(
   read: Candidate,
   write: Candidate,

@@ -94,7 +94,7 @@ export class SystemSurvey {
     );
     if (why !== undefined && survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces))
       throw new NotReadyError(`${why}${runner.site.troubles()}`);
-    // Reusing the setup pays off only for a service that must restart for each trial.
+    // Keep the setup's data across restarts only if some request leaves state in memory, which forces a restart for each test.
     runner.keepsSetup =
       runner.setup.length > 0 &&
       survey.operations.some(({ isRemembered }) => isRemembered) &&
@@ -209,7 +209,7 @@ export class SystemSurvey {
   }
 }
 
-/** Adds the repeated requests of a recording. Reads come before the writes whose effects they show, and repeated writes come last. */
+/** Adds the later recorded requests to routes that are already listed. Each read follows its route's first request; writes go last. */
 function withRepeats(firsts: readonly Operation[]): { operations: Operation[]; overLimit: string[] } {
   const [source] = firsts.find(([{ repeats }]) => repeats !== undefined) ?? [];
   if (source?.repeats === undefined) return { operations: [...firsts], overLimit: [] };

@@ -59,7 +59,7 @@ function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly str
     return (isList ? c.slice(0, 1) : c).flatMap((value, at) => {
       const step = roundedAmount(value - (b[at] ?? NaN));
       if (step === 0 || step !== roundedAmount((b[at] ?? NaN) - (a[at] ?? NaN)) || isTime(value)) return [];
-      // A count that the request then stores is a position or serial number, not a limit check.
+      // If the request stores the count that it queried, that count is a position or serial number and not a limit check.
       const isSerial = step === 1 && (written.has(value) || written.has(value + 1));
       const start = roundedAmount(value - step * (repeats.length - 1));
       return { id: `${query.request.kind} ${at}`, start, step, isAggregate: c.length === 1 && !isSerial };
@@ -67,7 +67,7 @@ function queriedMovementsIn(repeats: readonly LiveCall[][], tables: readonly str
   });
 }
 
-/** Candidate limits: the numbers that stay constant in the updated rows, query results and responses, excluding ids and timestamps. */
+/** Finds numbers that may be limits: those that stay constant in rows, query results and responses, except ids and timestamps. */
 function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number[] {
   const [first = [], last = []] = [0, -1].map((at) => [
     ...checksAmong(repeats.at(at) ?? []).flatMap(resultOf),
@@ -106,7 +106,7 @@ export function trendsIn(
     !series.calls.some((call) => touches(call, "writes", table));
   const movements: (Movement & { readonly isAggregate?: boolean })[] = [
     ...stored.filter(({ id, table }) => tables.includes(table) && !isIgnored(id) && mayBeChecked(table)),
-    // Skip query results that mirror a stored number. Compare ratios, because query results are parsed without their signs.
+    // Skip query results that just repeat a stored number. Compare ratios, because query results are parsed without signs.
     ...queriedMovementsIn(repeats, tables).filter(
       ({ start, step }) => !stored.some((each) => each.start / each.step === start / step),
     ),

@@ -64,7 +64,7 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly code?: CatalogCode;
 }
 
-/** A route and a table in which the route reads a row and then writes it. */
+/** A route that reads a row of a table and then writes it, and so must be raced against another request for that row. */
 export interface CatalogObligation {
   readonly request: string;
   readonly table: string;
@@ -85,7 +85,7 @@ export interface SurveyedRequests {
   readonly effective?: readonly string[];
 }
 
-/** Fingerprints of the user code that ran during probing. They change when that code changes. */
+/** Fingerprints of the user code that ran while the request pairs were listed, used to detect later changes to that code. */
 export interface CatalogCode {
   /** A hash of the machines, their databases and their variables. */
   readonly system: string;
@@ -105,7 +105,7 @@ export interface SurveyOptions {
   readonly onlyFirstPairs?: boolean | undefined;
 }
 
-/** The result if the system had something to search, but did not start or accepted no request. */
+/** Returned instead of the list of request pairs to test if the system did not start or accepted no request. */
 export interface FailedSurvey {
   readonly failure: string;
 }

@@ -7,7 +7,7 @@ import type { FaultEffect } from "../../engine/world/faults/aimed.ts";
 import type { Injection } from "../../engine/world/moments.ts";
 import type { PairResult } from "./results.ts";
 
-/** Lets a search choose the operations of a run as it goes. */
+/** Lets a bug search send requests, inject faults and advance time while the simulation runs. */
 export interface Driver {
   /** Starts the operation immediately. Its id must not have been used before. */
   send(operation: PlanOperation, machine: string): SentOperation;

@@ -16,7 +16,7 @@ import type { TrialCatalog, TrialSubject } from "./trial-catalog.ts";
 
 /** A request without a response after this time counts as hung. */
 const DEADLINE_MS = 30_000;
-/** A nominal end time, since a search ends when it is done. It only signals to checks that no audit phase follows. */
+/** A nominal end time, since a search stops when it is done. It only tells the checks that no final verification phase follows. */
 const END_MS = 86_400_000;
 
 export const TRIAL_CLIENTS = ["setup", "A", "B", "reader"] as const;
@@ -121,7 +121,7 @@ export function trialPlan(
   };
 }
 
-/** The ids of all requests that a pair sends after the setup. */
+/** The ids of all requests that are sent to test a pair of requests, except for the shared setup requests. */
 export const requestsOfPair = ({ before, requests, reads, sequence }: TrialPair): string[] => [
   ...before,
   ...requests,

@@ -113,7 +113,7 @@ export class TrialRunner {
     return this.effects.take();
   }
 
-  /** As `idle`, but the effects are undone with the last request of `before`. */
+  /** Waits like `idle`, but attributes the changes to the latest request, so that they are undone together with it. */
   async settle(ms: number): Promise<Effect[]> {
     const effects = await this.idle(ms);
     const last = this.entries.at(-1);
@@ -239,7 +239,7 @@ export class TrialRunner {
       this.before = before;
       this.stateIds = [...this.stateIds.slice(0, count), ...before.slice(count).map(() => ++this.entryCount)];
     }
-    // Restoring the original ids needs a restart, since nothing else resets the database's id sequences.
+    // Restart if an unsent request needs its original ids, since nothing else resets the database's id sequences.
     const unsent = before.slice(forgets ? 0 : Math.min(count, this.entries.length));
     if (this.hasSeparateIds && unsent.some(this.needsOriginalIds)) this.requireRestart();
     if (!this.needsRestart && forgets) {

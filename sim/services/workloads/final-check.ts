@@ -44,7 +44,7 @@ export async function runFinalCheck<Sent>(
   targetOf: (retries: RetryPolicy) => CheckTarget<Sent>,
 ): Promise<Checked> {
   const checked: Checked = { reads: 0, calls: 0, isComplete: false, problems: [] };
-  // Plans saved by older versions have a deadline of only six request timeouts.
+  // Cap the request timeout at a sixth of the deadline, because plans saved by older versions allow only six timeouts.
   const timeoutMs = Math.min(deadlineMs / 6, Math.max(TIMEOUT_MS_MIN, deadlineMs / TIMEOUTS));
   // Allow time to recover: database drivers drop a dead connection only after 30 or 60 s, and the service then works again.
   const recoveredAtMs = client.nowMs() + deadlineMs - 6 * timeoutMs;
@@ -92,7 +92,7 @@ async function checkResources<Sent>(
       const { label } = writeOf(reading);
       if (!failed.has(label)) checked.problems.push(lastingFailure(quote(response)));
       failed.add(label);
-      // Stop, because retrying this read has used up the time for the remaining reads.
+      // In sequential mode, stop here, because retrying this failed read has used up the time for the remaining reads.
       if (retries.isSequential === true) return;
     }
     checked.reads++;

@@ -8,7 +8,7 @@ export interface RetryPolicy {
   readonly timeoutMs: number;
   /** Requests that get a 5xx or no response are also retried until the client's clock reaches this time. */
   readonly recoveredAtMs?: number;
-  /** If true, requests are sent one at a time, with a pause before every retry. Saved plans of recordings depend on this. */
+  /** If true, requests are sent one at a time, with a pause before every retry. Needed to replay saved runs of recordings. */
   readonly isSequential?: boolean;
 }
 

@@ -23,7 +23,7 @@ export function says(what: keyof typeof WORDS, name: string): boolean {
   });
 }
 
-/** Use this and `suggestsSignIn` only for requests that are known to carry a password or an account name. */
+/** Whether a name suggests a sign-up. Like `suggestsSignIn`, use it only for requests that carry a password or an account name. */
 export const suggestsSignUp = (name: string): boolean =>
   says("sign-up", name) || /\bjoin\b|\bsetup(?![a-z])|\binstall|create.?(?:admin|account|user)/i.test(name);
 export const suggestsSignIn = (name: string): boolean =>

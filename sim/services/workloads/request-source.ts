@@ -35,7 +35,7 @@ export interface RequestChoice {
   readonly before?: readonly PlanOperation[];
   /** The ids of earlier requests whose resources this request must use, overriding `owner` and `resource`. */
   readonly shares?: readonly string[] | undefined;
-  /** Whether copying a resource also replays writes that yield no id, such as an approval. Default: if a second user needs them. */
+  /** Whether recreating a resource also repeats writes that yield no id, such as an approval. Default: if a second user needs them. */
   readonly repeatsWrites?: boolean;
   /** Another account from the recording, which swaps roles with the recorded sender. */
   readonly sender?: string;
@@ -120,7 +120,7 @@ export interface RequestSource {
   /** For recordings: the states from which to search an operation, best first. Each state is given as the requests that lead to it. */
   readonly checkpointsOf?: (f: string) => (readonly (TrialRequest | PlanOperation)[])[];
   readonly session?: RecordedSession;
-  /** Set only for recorded tests, where both a request's input and its operation name are the recorded request's id. */
+  /** Set only if the requests come from recorded tests. A request's id then serves as both its input and its operation name. */
   readonly ofTests?: {
     readsAfter(id: string): TrialRequest[];
     /** Pairs of requests from one test, to be sent in the state before the first. Trying one pair from each list is enough. */

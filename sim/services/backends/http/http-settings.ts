@@ -51,7 +51,7 @@ export interface HttpSettings<State = unknown> {
    * route gets a recorded response, or else goes to the route `*`.
    */
   readonly recorded?: string;
-  /** The recorded origin to replay, such as `"https://api.stripe.com"`. Default: the only one, or the one with this machine's name. */
+  /** The recorded origin to replay, such as `"https://api.stripe.com"`. Default: the only one, or one named like the machine. */
   readonly origin?: string;
   /** The response time range. Default: 5 to 50 ms. */
   readonly delayMs?: readonly [min: number, max: number];

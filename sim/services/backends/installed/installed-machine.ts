@@ -1,4 +1,4 @@
-/** An installed server as a machine of the simulation: reset before each run, killed by a crash, and recovered by a restart. */
+/** Runs an installed database server as a simulated machine. It is reset before each run, and killed by simulated crashes. */
 import { renameSync } from "node:fs";
 import { FullDiskError } from "../../../engine/files/full-disk.ts";
 import type { MachineEnv } from "../../../engine/world/machines/machine-env.ts";

@@ -1,4 +1,4 @@
-/** Writes the files from which all runs of a server start: an empty database, its schema, and what `setup` does to it. */
+/** Prepares the data files that a database server starts each run with: a new database with `schema` and `setup` applied. */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { AddressInfo } from "node:net";

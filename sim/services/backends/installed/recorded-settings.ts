@@ -30,7 +30,7 @@ export function acceptedSettings(data: string): Settings {
   return existsSync(path) ? (JSON.parse(readFileSync(path, "utf8")) as Settings) : {};
 }
 
-/** Adds both versions to the error of a copy that failed to load, if they differ. */
+/** If a database copy failed to load, adds the recorded and the simulated server versions to the error when they differ. */
 export async function withVersions([target]: readonly SettingsTarget[], error: unknown): Promise<unknown> {
   if (!(error instanceof BackendError) || target === undefined) return error;
   // The server may have died, and the original error says more about that.

@@ -26,7 +26,7 @@ export interface ServerProfile {
 export interface SettingRules {
   /** Settings passed on the command line, before the data is loaded. Every supported server version must accept them. */
   readonly atStart?: RegExp;
-  /** Settings that are tried on the running server after it has loaded the database copy. */
+  /** Settings to apply to the running server, where possible, after it has loaded the database copy. */
   readonly afterLoad: RegExp;
   /** Settings for addresses, logins, files, logs, replication and tuning. They are neither applied nor compared. */
   readonly operational: RegExp;

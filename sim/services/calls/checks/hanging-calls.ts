@@ -36,7 +36,7 @@ function reasonOf({ record, programs, operationOf }: CheckedRun, call: LiveCall)
   return isAwaited && !programs.has(to) ? `${to} has not answered` : null;
 }
 
-/** Whether a timer may guard the call. It may outlast the run, or have fired and left the connection open, as with `Promise.race`. */
+/** Whether a timer may be this call's timeout. It may be pending, or have fired and left the call open, as with `Promise.race`. */
 function mayHaveTimeout({ observer }: CheckedRun, { from, activity, sentAt: { timeUs } }: LiveCall): boolean {
   return [...observer.timers.values()].some((seen) => {
     const { instance, timer, isInternal, createdUs, startedUs } = seen;

@@ -42,7 +42,7 @@ function* openTransactions(run: CheckedRun, connections: readonly Calls[]): Iter
     );
     return !isAtWork;
   });
-  // A handler that forgot to commit still responds, whereas a handler that waits for a second connection does not.
+  // Find open transactions whose request has no response yet. Their handlers may be waiting for a second connection.
   const waiting = open.filter(
     ({ begin: { from, activity }, last }) =>
       last.answer?.isError === false &&

@@ -72,7 +72,7 @@ function lostSubscription(call: LiveCall, calls: readonly LiveCall[]): string | 
   return isCancelled ? null : `It has not repeated ${call.request.kind}`;
 }
 
-/** Describes the symptom if operations that used to succeed with this backend still reach the program but now all fail. */
+/** Returns a message if the operations that need this backend worked before its outage, but all fail after it. Otherwise null. */
 function failingOperations(run: CheckedRun, calls: readonly LiveCall[], backUs: number): string | null {
   const { from, sentAt } = calls.at(-1) as LiveCall;
   if (sentAt.timeUs > backUs) return null;

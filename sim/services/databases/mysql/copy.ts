@@ -55,7 +55,7 @@ export async function openSource(connection: LiveConnection, recorded: Peer): Pr
   const [[modes = "", lowerCase] = []] = await select("select @@sql_mode, @@lower_case_table_names");
   const profile = await mysqlProfile((sql) => select(sql).catch(() => []));
   const server = forLogin(profile, connection.peer.user === recorded.user);
-  // The database may not exist yet, if the program is about to create it.
+  // Check that the database exists, since the program may be about to create it.
   const found = await select(
     `select 1 from information_schema.schemata where lower(schema_name) = lower(convert(${hexOf(Buffer.from(database))} using utf8))`,
   );

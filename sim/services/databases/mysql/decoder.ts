@@ -277,7 +277,7 @@ const MYSQL_ERRORS = {
   deadlock: ["HY000", 1205, "Lock wait timeout exceeded; try restarting transaction"],
 };
 
-/** @param hasAttributes whether a query begins with the number of its attributes */
+/** Replaces a statement with one that raises an error. @param hasAttributes whether queries start with an attribute count */
 function failMysql(hasAttributes: () => boolean): Substituter {
   return (bytes, error) => {
     const last = lastMessageAt(bytes, 4, (at) => 4 + bytes.readUIntLE(at, 3));

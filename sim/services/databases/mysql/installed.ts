@@ -59,7 +59,7 @@ export function mysqlServer(
     bootMs: 5000,
     isForked: true,
     env: { CACHE_SIM_SPINS: "1" },
-    // MariaDB writes 32 MB, and hangs if the disk is full. Runs need space for more than two copies anyway.
+    // Require 64 MB of free disk: MariaDB's setup writes 32 MB and hangs on a full disk, and runs need copies of that data.
     initialBytes: 2 ** 26,
     initialize({ program, data }) {
       const installer = join(dirname(realpathSync(program)), "../bin/mariadb-install-db");

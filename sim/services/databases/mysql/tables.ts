@@ -32,7 +32,7 @@ const LOCKED = /^error (?:1040|1205|1213):/;
 export interface WatchedTables extends Omit<MysqlTables, "read"> {
   readonly writes: MysqlWrites;
   readonly history: MysqlHistory;
-  /** The table's name in effects, which omits the machine's own database. */
+  /** The name under which a table's changes are reported. It has a database prefix unless it is in the machine's main database. */
   readonly tableName: (names: Cells) => string;
   readonly listTables: () => Cells[];
   readonly update: () => void;

@@ -156,7 +156,7 @@ export class MysqlWrites {
     return true;
   }
 
-  /** Returns the keys of rows that were logged or that a cascade may have reached, and the tables that must be reread entirely. */
+  /** Returns the keys of rows that may have changed, directly or through a cascade, and the tables that must be reread entirely. */
   private suspectsOf(logged: readonly Cells[]): { keys: Map<Tracked, Set<string>>; whole: Set<Tracked> } {
     const [keys, whole, followed] = [new Map<Tracked, Set<string>>(), new Set<Tracked>(), new Set<string>()];
     const queue = logged.map(([, number, kind, key]) => ({

@@ -148,7 +148,7 @@ function select(connection: ServerConnection, database: string, sql: string): st
 const roleOf = (copy: Copy | undefined, user: string): string =>
   copy?.restrictedRoles?.includes(user) === true ? user : "postgres";
 
-/** Returns the database name under which an additional copy is loaded. The first copy is always loaded as `postgres`. */
+/** The name under which a database copy after the first is loaded. It avoids `postgres`, which the first copy always uses. */
 const nameOf = ({ database = "" }: Copy): string =>
   database === "postgres" ? "recorded postgres" : database;
 

@@ -45,7 +45,7 @@ const settingsQuery = (column: string): string => `select name,
 const customQuery = (custom: readonly string[]): string => `select name, current_setting(name, true), true
   from unnest(array[${custom.map(quoted).join()}]::text[]) name where current_setting(name, true) is not null`;
 
-/** Probes the database's case conversion and sort order. Character 201 is "É". */
+/** SQL that reports the database's case conversion and sort order. `chr(201)` is "É". */
 const TEXT_TRAITS = `select '${CTYPE}', case when case when to_json(d) ->> 'datlocprovider' = 'i' or encoding <> pg_char_to_encoding('UTF8')
       then datctype not in ('C', 'POSIX') else lower(capital) <> capital end then 'Unicode' else 'ASCII' end
     from pg_database d, chr(case when encoding = pg_char_to_encoding('UTF8') then 201 else 69 end) capital where datname = current_database()

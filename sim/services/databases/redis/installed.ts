@@ -99,7 +99,7 @@ export function redisServer(file: string, settings: RedisSettings): InstalledSer
     },
     readSchema: () => idsOf(copies()),
     prepare(connect) {
-      // Every copy holds the whole server's data, so only the first is loaded. The others only add their logins.
+      // Every saved copy of Redis holds the whole server's data, so load only the first. The others only add their logins.
       const [copy] = copies();
       return Promise.resolve(copy === undefined ? [] : loadCopy(connect(), copy, passwordOf()));
     },

@@ -61,7 +61,7 @@ export function openRedis(access: ServerAccess): Store {
     });
   }
 
-  /** Runs commands for each key in its database. Every key must get the same number of commands. @returns the replies by key */
+  /** Runs the same number of commands for each key, after selecting that key's database. @returns the replies for each key */
   function runAt(
     places: readonly string[],
     commandsOf: (key: string, index: number) => Command[],

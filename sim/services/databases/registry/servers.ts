@@ -1,4 +1,4 @@
-/** How each database's installed server runs, given the machine file, the machine's settings and its name. */
+/** For each database type, a function that describes how to run its locally installed server. */
 import type { InstalledServer } from "../../backends/installed/installed-server.ts";
 import type { DatabaseKind } from "../../backends/needs.ts";
 import { mongodbServer } from "../mongodb/installed.ts";

@@ -53,7 +53,7 @@ export interface Caller {
 export const TIMEOUT_MS = 3000;
 /** The limit on the total time spent waiting for rate limits. A boot may last at most an hour. */
 const WAIT_MS_MAX = 35 * 60_000;
-/** The maximum number of requests per route that get no response, since each crash reloads all modules. */
+/** Stop calling a route after this many requests got no response, since each crash means reloading all modules. */
 const SILENCES_MAX = 4;
 
 export function createCaller(client: Client, machine: string, port: number, reads: RequestWatch): Caller {

@@ -18,10 +18,7 @@ function probesFor(requests: readonly Registered[]): Registered[] {
   return sample([...reads, ...others], PROBES_MAX);
 }
 
-/**
- * Scores from 0 to 1 how many of the test requests a port serves. A catch-all response scores a little, as a login may hide
- * routes.
- */
+/** Returns the fraction of `probes` that this origin serves. A catch-all response counts only a little, as it may be a login page. */
 async function shareServed(client: Client, origin: string, probes: readonly Registered[]): Promise<number> {
   async function send(method: string, path: string): Promise<string | undefined> {
     try {

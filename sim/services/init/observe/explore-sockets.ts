@@ -130,7 +130,7 @@ export class SocketExplorer {
     joined: () => readonly string[],
   ): Promise<Table> {
     const first = await send({ data: {}, ack: true });
-    // Keep requesting an acknowledgement if the handler has a second parameter: it may just have failed on the empty object.
+    // Keep requesting an acknowledgement if one came or the handler has a second parameter, as it may just have failed on `{}`.
     let ack = first.status !== 0 || parameterCount > 1 ? { ack: true } : {};
     if (
       first.reads.length > 0 ||

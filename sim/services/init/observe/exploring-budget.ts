@@ -1,10 +1,10 @@
-/** Decides whether to explore a program again after a correction. It counts calls, not time, so that the result is deterministic. */
+/** Decides whether to call all routes again after a setting was corrected. It counts calls, not time, to stay deterministic. */
 import type { Boot } from "./boot.ts";
 import type { Api } from "./explore-api.ts";
 
 /** If all boots together made fewer requests and queries than this, the routes are called again after every correction. */
 const CALLS_MAX = 2000;
-/** How often the routes of a large program are called again while it still rejects our login or recording. */
+/** The most times that all routes of a large program are called while it still rejects our login or recorded requests. */
 const EXPLORATIONS_MAX = 4;
 
 /** Returns a function that is called after each boot, and decides whether calling all routes again is worth the time. */

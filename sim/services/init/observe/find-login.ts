@@ -123,7 +123,7 @@ async function tryKeys(search: LoginSearch): Promise<void> {
     );
   for (const some of all.length > 1 ? [all, ...all.map((one) => [one])] : all.map((one) => [one]))
     await rate(search, { headers: Object.fromEntries(some) }, Object.fromEntries(some));
-  // Keep sending these headers: they may only identify the client app, in which case a user still has to sign in.
+  // Send the best headers with later login attempts too: they may only identify the client app, so a user still has to sign in.
   search.leads = { ...search.leads, headers: bestOf(search)?.login.headers };
   for (const [variable, list] of variables.filter(([name]) => KEY_VARIABLE.test(name))) {
     const [key] = list.split(",");

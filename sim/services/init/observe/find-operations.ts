@@ -41,7 +41,7 @@ export async function findOperations(
   const hasOthers =
     api === undefined || all.filter(({ method }) => method !== "GET").length > api.routes.length;
   const served = hasOthers ? await servedDescription(ask, frameworks, leads.login.texts, file, notes) : [];
-  // A served description may list only the operations that the current user is allowed to call.
+  // Treat a served API description like a refused request, since it may list only the operations that this user may call.
   wasRefused ||= served.length > 0;
   // Drop documentation routes, but keep a path like `/docs` if it has writing routes, since it is then a real resource.
   const registered = all.filter(

@@ -124,7 +124,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
           (field.isRejected || (!REFERENCE.test(name) && tablesWith(call, value).length > 0)),
       );
     const first = callsOf(route).findLast((call) => candidatesIn(call).length > 0);
-    // Skip a field that crashes the program, since trying each source would cost a restart.
+    // Skip a field whose request crashed the program (status 0), since each further id that we tried would cost a restart.
     if (first === undefined || first.status === 0) return;
     const send = (): Promise<Explored> => bestOf(route, () => search.send(route, field.required));
     const insertsOf = ({ queries }: Explored): number => queries.filter(({ isInsert }) => isInsert).length;

@@ -52,7 +52,7 @@ function accountsInRows(hashed: readonly Hashed[], rows: readonly Description[])
   function passwordOf({ texts }: Hashed, stored: readonly string[]): string | undefined {
     const parts = stored.flatMap((each) => [each, ...each.split(/[:$]/)]);
     const salts = parts.filter(isRandom);
-    // A hash of another field, as for a Gravatar, is not a password. However, the user `admin` may have the password `admin`.
+    // Prefer hashed text that is not in the row, as a Gravatar hashes the email. Else accept a user name, as in admin/admin.
     const text =
       texts.find((each) => !parts.includes(each)) ??
       texts.find((each) => !EMAIL.test(each) && !isRandom(each));

@@ -17,7 +17,7 @@ const NOT_ALLOWED = 405;
 /** Whether the handler supports `method`, judged by comparing its outcome with that of a method that no API implements (`control`). */
 export function isServed(method: string, own: Outcome, control: Outcome): boolean {
   if (own.status === NOT_ALLOWED) return false;
-  // The handler writes regardless of the method, so testing POST alone is enough.
+  // If even the made-up method changed data, the handler ignores the method, so testing POST alone is enough.
   if (control.hasChanged) return method === "POST";
   if (own.status !== control.status || own.hasChanged) return true;
   // The method behaved like the baseline. Keep GET, and keep POST if it was rejected, since a login may hide the difference.

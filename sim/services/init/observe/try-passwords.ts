@@ -180,7 +180,7 @@ export async function tryPasswords(search: LoginSearch): Promise<void> {
     await tryAccount(account);
 }
 
-/** Gives each working seeded login another seeded account as its second user, which the race search needs. */
+/** Adds a second account to each login found in the seed data, because testing for races needs two users. */
 function addSecondUser({ tried }: LoginSearch, seeded: readonly Tried[]): void {
   for (const each of seeded) {
     const { settings } = each.login;

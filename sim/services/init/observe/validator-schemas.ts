@@ -216,7 +216,7 @@ export function ofClass(target: unknown, decorators: Decorators, around: readonl
         .map(({ name, constraints }) => [name, ...listOf(constraints)]);
     const base = has("nestedValidation")
       ? ofClass(type, decorators, [...around, target])
-      : // TypeScript's metadata says `Object` for any type that it cannot name, so ignore that.
+      : // Ignore the types `Object` and `Array`. TypeScript's metadata says `Object` for any type that it cannot name.
         keywordsOf([[(type as { name?: string } | undefined)?.name?.replace(/^(?:Object|Array)$/, "")]]);
     const outer = keywordsOf(rulesOf(false));
     const schema =

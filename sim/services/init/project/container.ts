@@ -115,7 +115,7 @@ export interface Disk {
   readonly env: Variables;
   /** Descriptions of the mounts that cannot be reproduced, so the program will not find their files. */
   readonly leftOut: string[];
-  /** Config files that are renamed in the image, each with the path at which the program will look for it in vain. */
+  /** Config files that the Docker image renames. The program looks for `target`, which does not exist outside the container. */
   readonly renamed: (readonly [source: string, target: string])[];
 }
 

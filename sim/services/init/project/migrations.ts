@@ -42,7 +42,7 @@ export function findMigrations(folder: string, kind: Kind): Pick<Backend, "migra
     ]
       .filter(({ name }) => wanted.test(name) && !NOT_FORWARD.test(name))
       .map(({ name, runner }) => follow([...runner, name], { folder }))
-      // Fall back to the command of an unrecognized package, as in `payload migrate`.
+      // If the script starts no recognized program, use its last command, such as `payload migrate`.
       .map(({ launches, others }) => (launches.length > 0 ? launches : others.slice(-1)))
       .filter((launches) => launches.length > 0);
   const sql =

@@ -9,7 +9,7 @@ import { findNamed } from "./own-files.ts";
 import { basename, join, realPath, relative } from "../../nodejs/host/paths.ts";
 
 const FRAMEWORKS = /^(?:express|fastify|koa|hono|restify|@hapi\/hapi|@nestjs\/core)$/;
-/** The order of preference if an installed server has clients for several databases. */
+/** The order of preference if a third-party server package has clients for several databases. */
 const PREFERRED: readonly Kind[] = ["postgres", "mysql", "mongodb"];
 const INSTALLING = /env|config|admin|bootstrap|setup|seed|install/i;
 const SEEDS = /(?:^|\/)(?:seed(?:er)?s?|config)\//;

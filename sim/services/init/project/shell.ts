@@ -180,7 +180,7 @@ export function runScript(
       if (rest[0] === "--") shell.args = rest.slice(1);
       else if (/^[-+]\w*a/.test(rest[0] ?? "")) exportsAll = rest[0]?.startsWith("-") === true;
     } else if (name === "shift") shell.args = shell.args.slice(Number(rest[0] ?? 1));
-    // Continue after a failing `exit`. It usually means that a variable or file is missing, which a boot will reveal.
+    // Continue after a failing `exit`. It usually means a missing variable or file, which starting the program will reveal.
     else if (name === "exit") isOver = (rest[0] ?? "0") === "0";
     else if (name !== "false") return undefined;
     return name !== "false";

@@ -73,7 +73,7 @@ export function createChangeTest(): (id: string) => boolean {
   return (id) => !memoized(byFile, fileOf(id), () => presentIn(fileOf(id))).has(id);
 }
 
-/** Whether every path is a module that `ids` tracks function by function. In any other file, every change matters. */
+/** Whether every path is a module with functions in `ids`. Only such files can be checked for changes function by function. */
 export function areModulesOf(ids: readonly string[], paths: readonly string[]): boolean {
   const modules = new Set(ids.map(fileOf));
   return paths.every((path) => modules.has(path));

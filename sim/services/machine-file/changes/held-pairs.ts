@@ -126,7 +126,7 @@ export function forgetPairs(subject: string, catalog: TrialCatalog, seeds: reado
 
 export interface Unchanged {
   readonly seeds: readonly number[];
-  /** The reason why the first previously passing pair must be searched again, or null if none must. */
+  /** Why a request pair that passed earlier must be tested again (the first reason found), or null if none must. */
   readonly why: string | null;
 }
 

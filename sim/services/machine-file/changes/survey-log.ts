@@ -63,7 +63,7 @@ export async function showsTheSame(
     const { before, trial, refusals } = each;
     if (each.restarts && hasSentSinceStart) runner.requireRestart();
     hasSentSinceStart &&= !each.restarts;
-    // Also replay the read-only entries that follow a replayed one, since they reveal state that it left in memory.
+    // After replaying an entry, also replay the read-only entries that follow, since they reveal state that it left in memory.
     wasSent = (wasSent && trial.requests.length === 0) || sentIn(each).some((f) => operations.has(f));
     if (!wasSent) continue;
     hasSentSinceStart = true;

@@ -65,7 +65,7 @@ async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, 
   return [found, { shared: watch.shared(), unassigned: [...ran, ...ranOnce], byOperation }];
 }
 
-/** @param ofFirstStart ids of the code that ran in the service's first start, whose saved state runs begin from */
+/** Lists the request pairs while tracking which code runs. @param ofFirstStart ids of the code that the service's first start ran */
 export async function trackSurvey(
   run: RunSurvey,
   surveyor: Surveyor,

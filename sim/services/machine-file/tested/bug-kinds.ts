@@ -17,7 +17,7 @@ interface BugKind {
   /** The invariants or built-in checks that detect this kind of bug. At least one must have run. */
   readonly checks: readonly string[];
   readonly needs: readonly Circumstance[];
-  /** Describes `checks` and `needs` for the user, in one sentence. */
+  /** One sentence that tells the user what is required to detect this kind of bug. */
   readonly requires: string;
 }
 

@@ -25,7 +25,7 @@ interface Known {
 
 const ANSWER_LENGTH_MAX = 120;
 
-/** @param planned the operations that clients choose from */
+/** Summarizes which operations and routes worked. @param planned the operations that clients choose from */
 export function countAttempts(
   attempts: readonly OperationTry[],
   planned: readonly string[],
@@ -40,7 +40,7 @@ export function countAttempts(
   // Count the sign-in requests as working, since generated operations are sent only after the sign-in has succeeded.
   if (accepted.some((name) => labels?.has(name))) for (const label of sentAtSignIn) worked.add(label);
   const byLabel = groupBy(planned, labelOf);
-  /** Names a route so that it counts once: by its operation if it has exactly one and has an effect, and otherwise by its label. */
+  /** Returns the name to count a route under: its operation's name if it has only one and has an effect, and otherwise its label. */
   function nameOf(label: string): string {
     const [only = label, other] = byLabel.get(label) ?? [];
     return other === undefined && !withoutEffect.includes(label) ? only : label;

@@ -24,7 +24,7 @@ export function withInventory(
     ...surveyed.worked,
     ...[...labels].flatMap(([f, label]) => (working.includes(label) ? f : [])),
   ];
-  // Also trust `surveyed.effective`: probing rolls back each write, so it also sees effects that occur only once.
+  // Keep a route if the fault-free run or the probing saw it change data. Only probing rolls back, and so sees one-time effects.
   const routes = names
     .map((f) => labels.get(f) ?? f)
     .filter((label) => !withoutEffect.includes(label) || surveyed.effective?.includes(label) === true);
@@ -35,7 +35,7 @@ export function withInventory(
   };
 }
 
-/** Returns an error message if too few writes can be searched, unless the time budget cut the listing short. */
+/** Returns an error message if fewer than `expected` writes can be tested, unless time ran out while they were being listed. */
 export function searchShortfallOf(
   { requests, skipped = [], isCut }: Pick<TrialCatalog, "requests" | "skipped" | "isCut">,
   expected: number,

@@ -99,6 +99,6 @@ export function writesOf(outcomes: readonly Outcome[]): Writes {
   };
 }
 
-/** Like `writesOf`, but ignores routes without a request, since they say nothing about whether the machine file works. */
+/** Like `writesOf`, but skips routes for which no request could be built, since they do not show whether the service works. */
 export const triedWritesOf = (outcomes: readonly Outcome[]): Writes =>
   writesOf(outcomes.filter(({ hasNoRequest }) => hasNoRequest !== true));

@@ -100,7 +100,7 @@ export function createFs(instance: ProgramInstance, streams: StandardStreams): t
 
   const callbacks = Object.fromEntries(operations.map(withCallback));
   const promised = Object.fromEntries(operations.map(asPromise));
-  // Streams call the module's current functions, because packages may have patched them.
+  // Make streams call the module's current functions, because packages may have patched them.
   const own = () => ({ fs: module });
   const ReadStream = streamOf(fs.ReadStream as never, own);
   const WriteStream = streamOf(fs.WriteStream as never, own);
@@ -188,7 +188,7 @@ function createAsyncOperations(
   instance: ProgramInstance,
   { now, files, bytes, copying, isCutOff }: SyncOperations,
 ): Record<string, AsyncOperation> {
-  /** Makes a synchronous operation asynchronous. The race search can delay a write before it takes effect, or a read after it has. */
+  /** Makes a synchronous file operation asynchronous. To test races, a write can be paused before it runs, and a read after. */
   const inTurn =
     (name: string, work = now[name] as Work): AsyncOperation =>
     (args, callback) => {

@@ -146,7 +146,7 @@ export function createProjectFiles(homes: readonly string[]): ProjectFiles {
   const isSeen = (path: string): boolean =>
     hidden.every((temporary) => {
       const inside = partsBelow(temporary, path);
-      // A subfolder of the temporary folder stays visible if it holds the program or its packages.
+      // Hide the contents of the host's temporary folder, except for subfolders that hold the program or its packages.
       return inside.length === 0 || folders.some((folder) => partsBelow(temporary, folder)[0] === inside[0]);
     });
   const listed = new Map<string, readonly string[]>();

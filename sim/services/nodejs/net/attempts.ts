@@ -51,7 +51,7 @@ export function withAllAddresses(socket: net.Socket, options: ConnectOptions): C
       const all = (Array.isArray(found) ? found : []) as readonly Partial<LookupAddress>[];
       const [first = all[0], ...rest] = withAlternatingFamilies(all);
       fallbacks.set(socket, { addresses: rest.map(({ address }) => address), timeoutMs });
-      // Node emits the `lookup` event for the first address itself.
+      // Emit `lookup` for the remaining addresses. Node emits it only for the first.
       const emitRest = (): void => {
         for (const { address, family: kind } of all.slice(1))
           socket.emit("lookup", null, address, kind, name);

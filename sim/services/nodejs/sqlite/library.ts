@@ -12,7 +12,7 @@ export interface NativeCalls {
   columnDouble(address: bigint, statement: bigint, index: number): number;
   /** @param length -1 for a C string */
   read(address: bigint, length: number): Buffer;
-  /** Returns the address of a busy handler that never waits. `wasBusy` reports whether it has been called since. */
+  /** Returns the address of a SQLite busy handler that never waits. `wasBusy` reports whether SQLite has called that handler. */
   busyHandler(): bigint;
   wasBusy(): bigint;
 }

@@ -57,7 +57,7 @@ export class StateWatcher {
     link.session?.see(side, bytes());
   };
 
-  /** Notes that a connection is about to be used, and has its database read first if an open request needs that. */
+  /** Notes that a connection is about to be used. If a running request needs a snapshot of that database, waits for one. */
   use(by: net.Socket | "engine", link: Link): void {
     const { peer } = link;
     this.links.delete(by);

@@ -110,7 +110,7 @@ class TemplateBuilder {
   readonly made = new Map<string, Id>();
   readonly values: string[] = [];
   makesIds = false;
-  /** The values that the response may echo, keyed by their text. Route words and ordinary headers are excluded. */
+  /** Request values that the response may echo, keyed by their text. Fixed path segments and non-id headers are excluded. */
   private readonly links = new Map<string, { link: string; value: Id }[]>();
   private readonly context: CallContext;
   private readonly privacy: Privacy;

@@ -13,7 +13,7 @@ const requestOf = ({ entry: { name, request, query, sent } }: LinkedCall): strin
   JSON.stringify([name, request, query, sent]);
 const answerOf = ({ status, template }: LinkedCall): string =>
   JSON.stringify([status, template.answer, template.values]);
-/** Counts the response values that stayed literal. These appear in the program's source, such as a status that it waits for. */
+/** Counts the response values that were not replaced by placeholders, such as a status that the program's source mentions. */
 const literalCount = ({ template }: LinkedCall): number =>
   leavesOf(template.answer).filter(([, value]) => !String(value).includes("{{")).length;
 

@@ -102,7 +102,7 @@ export function providerFileOf(calls: readonly RecordedCall[], context: Provider
         if (isUnsafe) return void unsafe.add(origin);
         if (isBinary) binary.add(entry.request);
         if (template.values.length === 0) return entry;
-        // Include the time in the key, so that it cannot match the values file of another recording.
+        // Include the time in the key, so that it never matches a key in the private values saved by another recording.
         const key = `v${Math.floor(atMs).toString(36)}${values.size}`;
         values.set(key, template.values);
         return { ...entry, values: key };

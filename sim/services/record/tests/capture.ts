@@ -35,7 +35,7 @@ export interface Captured extends Omit<Of<"begin">, "variables"> {
 export interface Stores {
   /** Asks the user, once per database, for permission to read it. Returns the tables to omit, or undefined if it may not be read. */
   allow(peer: Peer, signal: AbortSignal): Promise<readonly string[] | undefined>;
-  /** Copies the database, replacing any earlier copy of the same kind. */
+  /** Copies the database that `peer` names, replacing any earlier copy of the same database type. */
   copy(peer: Peer, signal: AbortSignal): Promise<void>;
 }
 
@@ -86,7 +86,7 @@ export class Capture {
     const [kind, key] = [peer.protocol as DatabaseKind, storeKey(peer)];
     const without = await this.stores.allow(peer, signal);
     if (without === undefined) return;
-    // Recopy once a request really uses a database. Tests also connect to others, for example to create the test database.
+    // Copy again once a request really uses a database, since the first copy may be of one that tests opened only for setup.
     if (!this.copied.has(kind) || (isUsed && this.copied.get(kind)?.isUsed === false)) {
       await this.stores.copy(peer, signal);
       this.copied.set(kind, { request, isUsed });

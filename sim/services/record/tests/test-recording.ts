@@ -28,14 +28,14 @@ import { type Answered, testRequestsOf, withoutMocks } from "./suite-of.ts";
 const isServer = ({ test, port, process: { peers } }: Answered): boolean =>
   test === undefined && port !== 0 && !peers.some((peer) => peer.port === port);
 
-/** Describes an app that the tests imported, using their environment at this request. `withEntry` fills in its entry later. */
+/** Describes an app that the tests imported, using the environment at this request. `withEntry` fills in its entry file later. */
 function importedProgram(
   { process, variables }: Answered,
   all: readonly SeenProcess[],
   project: Project,
 ): RecordedProgram {
   const env = new Map(Object.entries(variables).map(([name, value]) => [name, value ?? undefined]));
-  // Much of the loaded code belongs to the test runner, whose variables the service does not need.
+  // Ignore the loaded code when choosing variables: much of it is the test runner's, whose variables the service does not need.
   const seen = programOf([{ ...process, variables: env, code: new Set(), files: [] }], project);
   const { PORT, ...others } = seen.variables;
   const peers = all.flatMap((each) =>

@@ -63,7 +63,7 @@ export class Baseline {
   points: readonly Point[] = [];
   appendedTables: readonly string[] = [];
   private readonly context: TrialContext;
-  /** The provider routes whose calls must be exact: those listed in the machine file, plus those found by `learnCritical`. */
+  /** Third-party routes that must be called exactly once: those that the user lists, plus those found by `learnCritical`. */
   private readonly critical: string[];
   private all!: Observation;
   private none!: Observation;
@@ -73,7 +73,7 @@ export class Baseline {
   /** Keyed by the length of the long wait, and by whether the controls ran on a freshly started system. */
   private readonly controls = new Map<string, LongControls>();
   private readonly idleReads: IdleReads;
-  /** Earlier runs that left a partial effect and sent all reads. Their responses can be reused. */
+  /** Earlier runs in which the request stored only part of its data. The responses to their follow-up reads can be reused. */
   private readonly parts: Observation[] = [];
   private knownBestEffortFields: string[] | undefined;
 
@@ -168,7 +168,7 @@ export class Baseline {
     const bare = await trial.look([]);
     const stored = variation.storedIn(bare);
     const control = [this.all, this.none, ...this.parts].find((each) => variation.storedIn(each) === stored);
-    // Send all reads if a connection may have returned to its pool with an open transaction.
+    // If a pooled connection may still have an open transaction, send every read instead of reusing earlier responses.
     const keepsConnection = fault !== null && !endsProcess(fault) && FAULTS[fault].effect !== "lose";
     if (bare.crash !== null || (keepsConnection && idleTransactionsIn(bare).length > 0))
       return trial.look(this.reads);
@@ -231,7 +231,7 @@ export class Baseline {
     return reads.some((read) => hasFailed(read) && !usual.some(({ request }) => request === read.request));
   }
 
-  /** Marks provider calls that place an order as critical, unless the request still succeeds when the call is rejected. */
+  /** Marks third-party API calls that place an order as required, unless the request still succeeds when that call fails. */
   private async learnCritical(): Promise<void> {
     const { site } = this.context.runner;
     const rows = this.stageOf(this.all).diff.rows.filter(

@@ -9,7 +9,7 @@ import type { Candidate, Surveyed } from "../surveyed.ts";
 import { changesIn } from "../updates.ts";
 import { isWrite } from "./points.ts";
 
-/** The amounts to try instead of the recorded one. Both are small enough for most balances, and at most one can equal a given id. */
+/** Amounts to try instead of the recorded one. Both fit most balances, and there are two in case one equals an id. */
 const OTHER_AMOUNTS = [2, 7];
 
 const stepsOf = ({ seen }: Candidate): number[] =>
@@ -17,7 +17,7 @@ const stepsOf = ({ seen }: Candidate): number[] =>
     .updates.flatMap(({ fields }) => fields.map(stepOf))
     .filter((step) => Math.abs(step) > 0);
 
-/** Scores how ambiguous an amount is: counts the fields that change by 1, and the inserted values that equal a field's change. */
+/** Scores how hard the request's amount is to recognize: counts changes by 1, and inserted values that equal a change. */
 function ambiguityOf(candidate: Candidate): number {
   const steps = stepsOf(candidate);
   const { inserts, updates } = changesIn(candidate.seen.effects);

@@ -21,7 +21,7 @@ interface Target {
 
 /** The maximum number of initialization calls to test. Each one requires a restart of the programs. */
 const PLACES_MAX = 8;
-/** How many later requests to compare with. One is not enough, since it may also have been the first after a restart. */
+/** How many later requests to compare a route's first request with. One is too few, since it may also follow a restart. */
 const REPEATS_MAX = 6;
 /** Most services recover within this time after the fault. The others are tested again with the full wait. */
 const FIRST_LOOK_MS = 3000;

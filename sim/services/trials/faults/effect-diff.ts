@@ -1,4 +1,4 @@
-/** Compares the state after a faulty run with two controls: the request's complete effect, and no effect at all. */
+/** Compares the state after a faulty run with two baselines: the request's complete effect, and no effect at all. */
 import type { Effect } from "../../stores/effect.ts";
 import { type TrialResponse, isTurnedAway } from "../observation.ts";
 import { type Fields, lastNameOf, MISSING, type Outcome, type RowChange, textOf } from "../outcome.ts";
@@ -35,7 +35,7 @@ export interface EffectDiff {
   readonly extent: "all" | "none" | "recorded" | "partial" | "more";
   /** The changes that this run made. */
   readonly rows: readonly Left[];
-  /** The changes of the complete effect that this run lacks. `extra` has the changes that only this run made. */
+  /** The changes that a fault-free run makes and this run lacks. `extra` has the changes that only this run made. */
   readonly missing: readonly Left[];
   readonly extra: readonly Left[];
   readonly doubled: readonly Left[];
@@ -57,7 +57,7 @@ export interface Judging {
   readonly isCritical: (table: string) => boolean;
   /** Whether a call failed or a process ended. Only then may a service record a failure or compensate for one. */
   readonly hasFault: boolean;
-  /** Set if even the run without a fault may lose work, so that it cannot show which tables the request writes. */
+  /** Set if even the fault-free baseline run may lose work, in which case it cannot show which tables the request writes. */
   readonly isControlInDoubt?: boolean;
 }
 

@@ -13,7 +13,7 @@ export class UsualValues {
   private readonly whole: readonly RowChange[];
   private readonly passing: readonly RowChange[];
 
-  /** @param passing the rows as they are between the request's writes, and the rows that change without the request */
+  /** @param whole the rows after the request @param passing the rows between its writes, and those that change without it */
   constructor(whole: readonly RowChange[], passing: readonly RowChange[]) {
     this.whole = whole;
     this.passing = passing;

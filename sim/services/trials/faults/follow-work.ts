@@ -27,9 +27,8 @@ function hasQueuedJob({ effects }: Observation): boolean {
 }
 
 /**
- * Keeps waiting while a job is queued or user code has a pending timer. A timer from the same source line is awaited again only
- * if more data was stored, since a polling loop never ends. Requires `timers.traceCallers(true)`.
- *
+ * Waits for a request's background work: queued jobs and timers set by user code. Since a polling loop never ends, a timer from
+ * the same line is awaited again only if more data was stored. Requires `timers.traceCallers(true)`.
  * @param first the observation so far
  */
 export async function followWork(

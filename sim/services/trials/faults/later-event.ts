@@ -11,7 +11,7 @@ import type { Surveyed } from "../surveyed.ts";
 const SEQUENCE =
   /^(?:created|timestamp|time|sequence|seq|version|revision)$|(?:created|occurred|updated|sent|event|changed)_?(?:at|on|time)$/i;
 
-/** The values that may be the type of an event, or a status. */
+/** Returns, as JSON, the input's fields that may hold an event's type or status. */
 const kindsIn = (input: Data | undefined): string =>
   JSON.stringify(leavesOf(input).filter(([path]) => /(?:type|status|state|event|action|kind)$/i.test(path)));
 

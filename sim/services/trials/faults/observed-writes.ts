@@ -19,10 +19,9 @@ export function mayHideWrite(call: LiveCall): boolean {
 }
 
 /**
- * Sends the request, and compares the stored state before and after each statement that may hide a write. Call `runner.enter`
- * first.
- *
- * @returns the kinds of the statements that changed the state
+ * Sends the request, and compares the stored data before and after each statement that may write unnoticed, such as a function
+ * call in a SELECT. Call `runner.enter` first.
+ * @returns the kinds of the statements that changed data
  */
 export function observeWrites(
   runner: TrialRunner,

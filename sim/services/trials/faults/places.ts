@@ -161,7 +161,7 @@ class FaultPointList {
     for (const route of routesWithoutOrder(seen))
       if (!isIgnored(route) && !options.critical.some((each) => isSamePair(each, route)))
         pushTo(untried, "calls", route);
-    /** Faults that end the process come last, because restarts are the most expensive. */
+    /** Lists the fault injections to try at these points. Faults that end the process come last, because restarts are slow. */
     const placesAt = (chosen: readonly Point[]): ListedPair[] =>
       (["call", "process"] as const).flatMap((kind) =>
         chosen.flatMap(({ at, faults }) => {
@@ -293,9 +293,9 @@ class FaultPointList {
     if (own !== undefined) return keyIn(await this.observe(of, [of.request], 0)) === own ? of.request : null;
     const keyed = this.keyUses.get(of);
     if (keyed === undefined) return null;
-    // Keys held in memory survive a rollback. Every later request with this key would then have no effect.
+    // If the request with an idempotency key stored nothing, the key may be in memory, where undoing our writes cannot clear it.
     if (this.countOf(keyed.seen) === 0) return null;
-    // A dispatcher may read the header for all routes, of which only some take a key.
+    // If every route reads the idempotency key header, shared middleware may do it, so reading it does not prove that it is used.
     const isReadForAll = this.keyUses.size > 1 && [...this.keyUses.values()].every(({ isRead }) => isRead);
     if (usesKey(keyed.key, { ...keyed, isRead: keyed.isRead && !isReadForAll }, this.options.isIgnored))
       return keyed.request;

@@ -24,7 +24,7 @@ export const FAULTS = {
   deadlock: { column: "error", effect: "deadlock", hitsAnswer: false, lastsMs: 0, mark: "fails" },
   "lost-request": { column: "reset", effect: "lose", hitsAnswer: false, lastsMs: 0, mark: "lost" },
   "lost-answer": { column: "reset", effect: "lose", hitsAnswer: true, lastsMs: 0, mark: "answer lost" },
-  /** Longer than the usual timeouts, and short enough for the client to wait. */
+  /** Delays a response by 12 s: longer than typical backend timeouts, but short enough that the test client still waits. */
   slow: { column: "slow", effect: "delay", hitsAnswer: true, lastsMs: 12_000, mark: "slow" },
   "slow-commit": { column: "read", effect: "delay", hitsAnswer: false, lastsMs: 1200, mark: "slow" },
   "slow-worker": { column: "slow", effect: "delay", hitsAnswer: false, lastsMs: 1200, mark: "slow" },

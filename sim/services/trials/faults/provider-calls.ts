@@ -25,7 +25,7 @@ const pathOf = ({ row }: Effect): string =>
   typeof row["path"] === "string" ? (row["path"].split("?")[0] as string) : "";
 const answerValuesOf = ({ answer }: LiveCall) => leavesOf(jsonOrText(answer?.body ?? ""));
 
-/** The HTTP calls to a provider route. `table` is the route's name in the effects. */
+/** The HTTP calls to one third-party route. `table` is the name under which that route's calls are recorded as effects. */
 export function callsTo(table: string, { calls, effects, aliases }: Observation): LiveCall[] {
   const paths = new Set(effects.filter((effect) => effect.table === table).map(pathOf));
   return calls.filter(
@@ -71,7 +71,7 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
     : ORDER_ROUTE.test(route) && !QUESTION_ROUTE.test(route);
 }
 
-/** The provider routes whose calls place no order. A missing or duplicate call to them is only a warning. */
+/** Third-party routes that are not called to order or pay for something. A missing or duplicate call is only a warning. */
 export function routesWithoutOrder(seen: Observation): string[] {
   const { rows } = new Variation(() => true).outcomeOf(seen);
   const tables = rows.filter((row) => callsTo(row.table, seen).length > 0 && !placesOrder(row, seen));

@@ -43,7 +43,7 @@ export function passesOn(key: string, seen: Observation, isIgnored: (table: stri
 /** How the programs handled a request's idempotency key. */
 export interface KeyUse {
   readonly seen: Observation;
-  /** Whether a program read the header by name. */
+  /** Whether a program read the idempotency key header by name. */
   readonly isRead: boolean;
   readonly printed: string;
 }

@@ -70,7 +70,7 @@ const readAtOnce: Finder = ({ fault, isAcknowledged, first }) =>
 const workerHeld: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-worker" && isAcknowledged && first;
 const reordered: Finder = ({ isReordered, first }) => isReordered && first.diff.extent !== "more" && first;
-/** Matches every attempt except a slow commit, a delayed worker or a reordered delivery. */
+/** Selects the first attempt's result for every fault except a slow commit, a delayed worker or a reordered delivery. */
 const ordinary: Finder = (attempt) =>
   attempt.fault !== "slow-commit" && !workerHeld(attempt) && !reordered(attempt) && attempt.first;
 
@@ -269,7 +269,7 @@ export const FAILURES = {
     (attempt) => either(unrepaired("none"), recordedAsFailed)(attempt) && attempt.retry,
     (_, attempt) => !retryOf(attempt).isAccepted && !isTurnedAway(retryOf(attempt)),
   ),
-  // Damage that only a retry repairs is a failure, because a client need not retry. Extra new rows, such as tags, do no harm.
+  // Report damage that lasts until a retry, because a client may never retry. Extra new rows, such as tags, are harmless.
   "wrong-until-retried": rule(
     "repaired",
     repaired,

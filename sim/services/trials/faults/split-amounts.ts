@@ -111,7 +111,7 @@ function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
   const isSent = (value: string): boolean => sentWords.has(value.replaceAll('"', ""));
   const columns = [...(a.after ?? [])].map(([name, value]) => [value, b.after?.get(name) ?? ""] as const);
   const differing = columns.filter(([x, y]) => x !== y && wordsIn(`${x} ${y}`).length === 2);
-  // One of the accounts may come from the session.
+  // Find the columns that may name the two accounts. Accept numeric ids that were not sent, as one may come from the session.
   const accounts = differing.filter((pair) => pair.every(isSent) || pair.every((value) => /\d/.test(value)));
   return accounts.some((account) => {
     const sent = sentNumbersIn(seen);
@@ -127,7 +127,7 @@ function isDoubleEntry(a: RowChange, b: RowChange, seen: Observation): boolean {
   });
 }
 
-/** Whether only one row of an unsigned double entry was stored. */
+/** Whether only one row of a debit and credit pair was stored, where the amounts have no sign to tell them apart. */
 function splitsDoubleEntry({ diff, seen }: Stage, bestEffortFields: readonly string[]): boolean {
   const required = omittedIn(diff).filter(
     ({ id, row }) => row.before === null && !bestEffortFields.includes(id),
@@ -147,7 +147,7 @@ function bookedIn({ row, field, gained }: FieldChange): number[] {
   return values.some(Number.isNaN) ? [] : values.filter((value) => gained.includes(Math.abs(value)));
 }
 
-/** Whether a balance has changed without its only ledger row. This fails even if the service ignored the error of that insert. */
+/** Whether a balance changed but the one ledger row that records it is missing, even if the service ignored the insert's error. */
 export function losesLedgerRow(
   stage: Stage,
   { appendedTables = [], bestEffortFields = [] }: Attempt,
@@ -160,7 +160,7 @@ export function losesLedgerRow(
     const { table } = entry.row;
     if (!appendedTables.includes(table)) return false;
     const kept = applied.filter(({ step, row }) => Number.isNaN(step) && row.table !== table);
-    // If another row, such as an order, records the quantity, this entry is optional unless it alone is negative.
+    // A ledger entry is optional if another row, such as an order, records the amount, unless only the entry is negative.
     const isOnlyRecord = (value: number): boolean =>
       value < 0 ? kept.flatMap(bookedIn).every((other) => other > 0) : kept.length === 0;
     return bookedIn(entry).some((value) => value !== 1 && sizes.has(Math.abs(value)) && isOnlyRecord(value));

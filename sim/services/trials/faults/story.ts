@@ -61,7 +61,7 @@ export function chosenCalls(
     Math.min(chosen.indexOf(target as Call) - STEPS_MAX / 2, chosen.length - STEPS_MAX),
   );
   const shown = chosen.slice(from, from + STEPS_MAX);
-  // The response comes after the calls that it has waited for.
+  // Sort a client's request by the time of its response, so that it is listed after the backend calls that it waited for.
   const orderOf = (call: Call): number =>
     (call.from === CLIENTS ? (call.answeredAt ?? call.sentAt) : call.sentAt).order;
   return shown.toSorted((a, b) => orderOf(a) - orderOf(b));

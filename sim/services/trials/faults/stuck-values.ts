@@ -11,7 +11,8 @@ const has = ({ table, after }: RowChange, stuck: StuckValue): boolean =>
   table === stuck.table && after?.get(stuck.field) === stuck.value;
 
 /**
- * @param left the rows left after the fault
+ * Finds temporary field values that a fault left in place.
+ * @param left the rows after the fault
  * @param steps the rows after each call of the fault-free run
  * @param whole the rows at the end of the fault-free run
  */

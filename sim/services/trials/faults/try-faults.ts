@@ -49,7 +49,7 @@ interface Judged {
 }
 
 interface Attempted {
-  /** Compares the observations with the long-wait controls if given, and otherwise with the short-wait ones. */
+  /** Compares the result with baseline runs that waited equally long: `long` if given, and otherwise those with a short wait. */
   readonly record: (long: LongControls | undefined) => Attempt;
   /**
    * Whether data was stored during the long wait. It may come from a background job of the setup, which only a fresh start

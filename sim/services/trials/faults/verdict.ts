@@ -33,6 +33,6 @@ export interface Suspect {
 export const checkOf = ({ kind }: Verdict): TrialCheck =>
   kind === "twice" ? NO_DUPLICATE_EFFECTS : ALL_OR_NONE;
 
-/** The kind to report. An effect that is incomplete because work is stuck is reported as `unfinished`. */
+/** The kind of failure to report. An incomplete write that left an in-progress value behind is reported as `unfinished`. */
 export const kindOf = ({ kind, stage }: Verdict): Kind =>
   kind === "incomplete" && stage.diff.stuck.some(isSet) ? "unfinished" : kind;

@@ -32,7 +32,7 @@ interface Run {
   /** The job's calls, up to its last write. */
   readonly steps: readonly { readonly at: CallPoint; readonly call: LiveCall }[];
   readonly durable: readonly CallPoint[];
-  /** Set if the run changes none of the tables that the job queries, so it may belong to another job. */
+  /** Set if this run changes none of the tables that the job queries, so its writes may belong to another job. */
   readonly isInDoubt?: boolean;
 }
 

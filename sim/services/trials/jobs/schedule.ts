@@ -19,7 +19,7 @@ export interface Schedule {
   readonly hasSlowerTimer: boolean;
 }
 
-/** Jobs up to this period are found by waiting, and the others by their timers. */
+/** Jobs that repeat at least this often are found by waiting for them to run. Slower jobs are found by inspecting their timers. */
 export const FREQUENT_MS_MAX = 65_000;
 /** Calls separated by at most this gap belong to the same job run. */
 const GAP_US = 90_000;
@@ -73,7 +73,7 @@ export async function findSchedule(
   }
 
   const fromUs = site.nowUs();
-  // Watch for frequent jobs, but stop early if only idle-connection timers were pending and they have expired.
+  // Wait for frequent jobs to run, but stop early once no timers remain, as when all were idle-connection timeouts.
   for (let ms = 0; ms < 2 * FREQUENT_MS_MAX && jobTimersOf(site).length > 0; ms += 5000)
     await site.driver.wait(5000);
   for (const calls of groupBy(callsSince(fromUs), identityOf).values()) {

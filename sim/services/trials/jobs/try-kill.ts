@@ -16,10 +16,10 @@ import { isSamePair } from "../settings.ts";
 import type { TrialContext } from "../trial-context.ts";
 import { inJobTrial, nextRun } from "./job-runs.ts";
 
-/** The time to skip before each later run. Typical leases expire during the one-hour pause. */
+/** The time to skip before each later run of the job. Typical locks and leases expire during the one-hour pause. */
 const PAUSES_MS = [0, 0, 3_600_000, 0];
 const RESTART_MS = 3000;
-/** Enough runs for a job that processes a few rows at a time to finish. */
+/** The most times that a job is run, which is enough for one that processes a few rows at a time to finish. */
 const RUNS_MAX = 8;
 
 interface Ended {

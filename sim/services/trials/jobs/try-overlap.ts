@@ -37,7 +37,7 @@ interface Harm {
   readonly differences: readonly Difference[];
 }
 
-/** The minimum time to hold a response back. Long enough for a request that must open a connection first. */
+/** The minimum time to pause a job by delaying a response to it. A request that must first open a connection fits in this time. */
 const HOLD_MS_MIN = 200;
 
 const answerOf = ({ answers }: Observation): TrialResponse => answers[0] as TrialResponse;

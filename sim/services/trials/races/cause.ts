@@ -19,7 +19,7 @@ export function causeOf(suspect: Suspect, wording: Wording): string {
   const tables = new Set(
     [race, ...controls.orders].flatMap(({ observation }) => observation.effects.map(({ table }) => table)),
   );
-  // Cached values and state in memory are named after the read that shows them.
+  // Whether `table` really names a read request. In-memory state has no table, so it is named after the read that shows it.
   const isRead = (table: string): boolean =>
     ("read" in verdict || !tables.has(table)) &&
     race.observation.reads.some(({ request }) => request.f === table);

@@ -21,9 +21,9 @@ const shapeOf = (seen: Observation): string =>
   JSON.stringify([statusesOf(seen), seen.effects.map(({ table, count }) => `${table} ${count}`).sort()]);
 
 /**
- * Rechecks a race against sequential orders that wait equally long. They get a fresh system only if their results suggest a need.
- *
- * @param fromBoot the same order as `nominated`, run on a fresh system
+ * Rechecks a suspected race against sequential runs that wait equally long. The system is restarted for those only if their
+ * results look wrong.
+ * @param fromBoot the same order as `nominated`, run on a freshly started system
  */
 export async function confirm(
   { runner, variation }: TrialContext,

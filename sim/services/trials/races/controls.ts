@@ -16,7 +16,7 @@ export interface Controls {
   readonly reruns?: readonly Outcome[];
   /** A sequential order with both requests in the same clock second. Run only if a duplicate value is found. */
   readonly inOneSecond?: Outcome;
-  /** The run without any request, and a solo run of each request that was accepted while the other was rejected. Null until run. */
+  /** Baseline runs, null until made: one with no request, and one of each request alone if only that request was accepted. */
   readonly parts: { readonly alone: readonly (Outcome | undefined)[]; readonly untouched: Outcome } | null;
   /** The strings that each user sent, by user number. Null if the users are allowed to see each other's data. */
   readonly privateTexts: ReadonlyMap<number, ReadonlySet<unknown>> | null;

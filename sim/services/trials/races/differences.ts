@@ -13,7 +13,7 @@ export interface Difference {
   readonly expected: readonly string[];
 }
 
-/** Names a table's field, or its row count. Races that damage different fields count as different races. */
+/** Returns a key for a table's field or its row count. Races that corrupt different fields count as different races. */
 export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   `${table} ${field ?? ""}`;
 
@@ -30,7 +30,7 @@ export function placesIn({ rows }: Outcome): string[] {
   );
 }
 
-/** The new-row counts, and the fields of rows with stable keys, in which the race differs from every sequential order. */
+/** Lists where the race differs from every sequential order: in the number of new rows, or in the fields of existing rows. */
 export function differencesOf(race: Outcome, orders: readonly Outcome[]): Difference[] {
   const all = [race, ...orders].flatMap(({ rows }) => rows);
   const counts = [...new Set(all.filter(({ before }) => before === null).map(({ table }) => table))].map(

@@ -22,7 +22,7 @@ export class ExpiringKeys {
     return [...this.isState.values()].includes(true);
   }
 
-  /** Returns a copy in which the expiring keys that hold real state count as permanent. */
+  /** Returns the observation with expiring keys treated as permanent if they were found to hold application state. */
   applyTo(seen: Observation): Observation {
     return lasting(seen, ({ table }) => this.isState.get(table) === true);
   }

@@ -58,7 +58,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     const label = wording.labelOf(request.f);
     // All GraphQL operations share one path, so use their labels instead.
     const hasPath = sent?.protocol === "http" && !/^(?:query|mutation) /.test(label);
-    // Omit the paths of recorded tests: they contain test data, and the summary is saved in a plan that may be committed.
+    // For recorded tests, use the label instead: their paths contain test data, and this summary may be committed to git.
     return hasPath && wording.runner.site.tests === undefined ? `${sent.kind.split(" ")[0]} ${path}` : label;
   };
   const difference = "difference" in verdict && !("read" in verdict) ? verdict.difference : null;

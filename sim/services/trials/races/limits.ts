@@ -28,7 +28,7 @@ export async function countToLimit(
       : count + answersOf(seen).filter(({ isAccepted }) => isAccepted).length;
   }
 
-  // Run the overlap in the middle, so that a rate-limit window that resets meanwhile raises a sequential count too.
+  // Test the race between the two sequential orders, so that a rate limit reset also raises one of their counts.
   const counts: number[] = [];
   for (const order of [inSequence(0, 1), overlap, inSequence(1, 0)]) {
     const count = await countAfter(order);
@@ -48,7 +48,7 @@ async function repeatUntilRejected(
     const callCount = site.calls.all.length;
     const [answer] = await requester.answersTo([requester.send(request, "A", 0)], 0);
     if (answer === undefined || hasFailed(answer)) return null;
-    // Check the first attempt: after a 429 the client retries from another address, which would hide a per-address limit.
+    // Check the request's first attempt, since after a 429 the client retries from another address, hiding a per-address limit.
     const firstAttempt = sentCallOf(site.calls.all.slice(callCount), answer.operation);
     if (!answer.isAccepted || firstAttempt?.answer?.status === "429") return count;
   }

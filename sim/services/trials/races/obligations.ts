@@ -151,7 +151,7 @@ class Rivals {
     if (!isAccepted)
       return `a second user is rejected (${statusText(own)}), even after repeating the recorded steps`;
     if (this.isUsedUp) return "no state was found in which both users change the row";
-    // The service isolates the two users' rows. A competitor is missing only if some request could give the second user access.
+    // The users have separate rows, so no race is possible unless some request could give the second user access.
     const grant = survey.operations.find((each) => each !== of && mayGiveAccess(each, row, shared.reads));
     return (
       grant &&
@@ -210,7 +210,7 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} from the other account was not accepted, or touched another row`;
   }
 
-  /** The ids of the requests that a competitor must share to reach the same row: the row's origins, or else the accounts. */
+  /** The ids of the earlier requests that a competing request must reuse to reach the same row: its creators, or else the accounts. */
   private sharesOf({ request, rows }: Candidate): string[] {
     const { origins } = rows.get(this.row.name) ?? this.row;
     if (origins.length > 0) return withLinked(origins, this.steps).map(({ id }) => id);
@@ -248,7 +248,7 @@ class Rivals {
     );
   }
 
-  /** Builds a competitor in the state of `kept` by repeating the steps that led to `repeated`, except those that created the row. */
+  /** Builds a request that competes with `kept` by redoing the steps before `repeated`, except those that created the row. */
   private async build(
     kept: Surveyed,
     repeated: Surveyed,
@@ -269,7 +269,7 @@ class Rivals {
       }
       const rival = await survey.variant(repeated, choice, before);
       if (rival === null || !isRival(kept, rival)) continue;
-      // Two members who leave one team change different rows, but each may rely on the row of the other.
+      // Requests can race through different rows: two members who leave one team may each rely on the other staying.
       const sharesResource = referencesOf(rival.request).some((id) => shares.includes(id));
       if (!rival.rows.has(this.row.name) && !(sharesResource && isRival === isOtherUser)) continue;
       // The repeated steps may have used up what the first request needs.

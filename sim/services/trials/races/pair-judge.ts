@@ -11,7 +11,7 @@ import { RandomAmounts } from "./random-amounts.ts";
 import { RandomFields } from "./random-fields.ts";
 import { isWarning, judge, needsReads, type Suspect } from "./verdict.ts";
 
-/** The key of the sequential order that runs within one clock second. `SHORT_PAUSE_MS` is the longest pause between its requests. */
+/** The key for running two requests in sequence within one clock second, pausing at most `SHORT_PAUSE_MS` between them. */
 const IN_ONE_SECOND = "in one second";
 const SHORT_PAUSE_MS = 400;
 
@@ -131,7 +131,7 @@ export class PairJudge {
     return true;
   }
 
-  /** Returns null unless the overlap lets more requests through than the sequential orders. @param difference the damaged counter */
+  /** Returns a finding if overlapping requests get past a limit that sequential ones obey. @param difference the wrong counter */
   async judgeLimit(race: Observation, difference: Difference, isFromBoot: boolean): Promise<Suspect | null> {
     const counts = await countToLimit(this.context.runner, this.runs, race.order, isFromBoot);
     const suspect =
@@ -215,7 +215,7 @@ export class PairJudge {
     return keyed !== null && !isWarning(keyed.verdict) ? keyed : (plain ?? keyed);
   }
 
-  /** @param needsKeys whether expiring keys must match a sequential order too, as they must until they are classified */
+  /** Whether the race's result matches running the requests in sequence. @param needsKeys whether to compare expiring keys too */
   private isExplained(race: Observation, needsKeys = !this.runs.sendsAllReads): boolean {
     return !this.isInMemory() && this.judge(race) === null && !(needsKeys && this.hasOtherKeys(race));
   }

@@ -67,7 +67,7 @@ export class PairList {
     [this.survey, this.options] = [survey, options];
   }
 
-  /** Pairs two operations, or one with itself, using the requests that were first accepted. @returns the new pairs */
+  /** Pairs two operations, or one with itself, using the first accepted request of each. @returns the new pairs */
   async addAsSurveyed(a: Surveyed, b: Surveyed): Promise<ListedPair[]> {
     const from = this.pairs.length;
     if (a !== b) {
@@ -77,7 +77,7 @@ export class PairList {
     return this.pairs.slice(from);
   }
 
-  /** Pairs an operation with itself, with other values and at its limits. */
+  /** Adds pairs that race an operation against itself: with the same values, with other values, and at its limits. */
   private async addOwn(of: Surveyed): Promise<void> {
     const { survey, add } = this;
     const { isIgnored, bookkeeping = [] } = this.options;

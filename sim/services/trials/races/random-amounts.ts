@@ -24,7 +24,7 @@ const stepIn = (seen: Observation, name: string): number =>
 
 export class RandomAmounts {
   private readonly runs: PairRuns;
-  /** Whether each number (keyed by `nameOf`) accumulates across requests. A random code or color is only overwritten. */
+  /** Whether each stored number (keyed by `nameOf`) accumulates across requests, unlike a random code, which is overwritten. */
   private readonly addsUp = new Map<string, boolean>();
 
   constructor(runs: PairRuns) {
@@ -58,7 +58,7 @@ export class RandomAmounts {
     return undefined;
   }
 
-  /** @returns each order's mean change to the number, or null unless the first is significantly smaller */
+  /** @returns the mean change of the number `name` in each request order, or null unless `first` changes it significantly less */
   private async movesLess(first: Order, second: Order, name: string): Promise<number[] | null> {
     const steps: [number[], number[]] = [[], []];
     for (let [round, score] = [0, 0]; round < ROUNDS_MAX && score > SCORE.hopeless; round++) {

@@ -35,7 +35,7 @@ export class RandomFields {
   learn(first: Observation, again: Observation): void {
     this.add(rowDifferences(this.outcomeOf(first), this.outcomeOf(again)));
     const [a, b] = [this.outcomeOf(first), this.outcomeOf(again)];
-    // If the stored rows differ, differences in the reads are no evidence of randomness.
+    // Stop if the two runs stored different rows, since that, and not randomness, may explain why their reads differ.
     if (a.state !== b.state) return;
     for (const [at, { request }] of first.reads.entries()) {
       const differences = fieldDifferences(a.reads[at] ?? new Map(), b.reads.slice(at, at + 1));

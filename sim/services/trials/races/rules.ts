@@ -142,8 +142,7 @@ function limitExceeded(_race: Outcome, { limit }: Controls): LimitCounts | null 
 }
 
 /**
- * The fields of reads that match none of `orders`, and whether each still has its old value.
- *
+ * Lists the response fields in the race that match no sequential order, and whether each still has its old value.
  * @param orders by default, the sequential orders that leave the same stored state as the race
  */
 function readDifferences(
@@ -163,7 +162,7 @@ function readDifferences(
   });
 }
 
-/** Whether a read may have stored a stale copy that never expires. Such a copy counts as state, but only new rows' content differs. */
+/** Whether a read may have stored a stale copy of data that never expires, which would show only in the content of new rows. */
 function mayHaveFilledCache(race: Outcome, controls: Controls): boolean {
   return (
     race.observation.calls.some(

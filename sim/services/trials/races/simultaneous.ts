@@ -3,7 +3,7 @@ import { type ListedPair, listedPair, operationsOf } from "../listed-pair.ts";
 import type { Survey } from "../survey.ts";
 import { hasEffect, isPlainWrite } from "../surveyed.ts";
 
-/** Lists one pair for each write that is in none of `pairs`. */
+/** For each write that is in none of `pairs`, returns a pair that sends this write twice at the same time. */
 export function listSimultaneous(survey: Survey, pairs: readonly ListedPair[]): ListedPair[] {
   const paired = new Set(pairs.flatMap(operationsOf));
   return survey.operations

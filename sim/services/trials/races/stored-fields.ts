@@ -94,10 +94,9 @@ function mayOverwrite(of: Surveyed): boolean {
 }
 
 /**
- * Finds a variant that stores a different value and is mutually exclusive with this request. Null if none exists or `paired` is
- * one.
- *
- * @param paired the variant that the operation is already paired with
+ * Finds a variant of the request that stores another value and is rejected after the original. Null if none exists, or if
+ * `paired` is one.
+ * @param paired the variant that the operation is already raced against
  */
 export async function findRival(
   survey: Survey,

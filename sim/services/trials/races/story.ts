@@ -31,7 +31,7 @@ export function inShort(call: Call, fields: readonly string[]): Call {
       return name === undefined ? [] : [[name, value]];
     });
   const exact = leavesWhere((column, name) => column === name);
-  // TypeORM selects the column `bio` as `User_bio`.
+  // If no column name matches exactly, ignore its prefix, since TypeORM selects the column `bio` as `User_bio`.
   const read =
     exact.length > 0 ? exact : leavesWhere((column, name) => column.replace(/^[^_]+_/, "") === name);
   const summary =
@@ -45,7 +45,7 @@ export function inShort(call: Call, fields: readonly string[]): Call {
   };
 }
 
-/** Picks the call to blame: a read that lacks the other request's lock, else the failed call, else the last read that went stale. */
+/** Picks the call to blame: a read without the lock that the other request takes, else the failed call, else the last stale read. */
 export function blamedCall(all: readonly Call[], shown: readonly Call[], suspect: Suspect): Call | undefined {
   const { race, verdict } = suspect;
   const unlocked = oneSidedLock(all, suspect)?.read;

@@ -25,7 +25,7 @@ interface Trying {
   readonly judge: PairJudge;
 }
 
-/** The maximum number of failed confirmation attempts per pair and rule. */
+/** How many times a suspected violation of one rule by one request pair may fail to reproduce before we stop trying. */
 const SUSPECTS_MAX = 2;
 
 export async function tryPair(
@@ -66,7 +66,7 @@ async function tryOrders(
     const runs = new PairRuns(context, shared, { ...pair, restarts });
     const tried = await tryRuns(context, runs, confirms);
     if (tried !== UNRELIABLE) return tried;
-    // Restart, since the programs may remember earlier requests or be rate limiting.
+    // The results were unreliable, so restart: the programs may remember earlier requests or be rate limiting.
     context.runner.requireRestart();
     shared.clear();
   }
@@ -151,7 +151,7 @@ async function listOrders(
   return ordersOf(profile(first, 0), profile(second, 1), runs.pair);
 }
 
-/** Reruns a warning's interleaving to record the source lines of its calls, unless the warning is already described. */
+/** Reruns the request order that caused a warning to record its calls' source lines, unless that warning was already reported. */
 async function withSources({ context, runs, judge }: Trying, warning: Suspect): Promise<Suspect> {
   const cause = warningCauseOf(warning, context);
   if (!context.isUndescribed(cause)) return warning;
@@ -162,7 +162,7 @@ async function withSources({ context, runs, judge }: Trying, warning: Suspect): 
 
 /** Whether the suspected race shows on a fresh system before the long wait. If so, it healed during that wait. */
 async function showsAtFirst({ context, runs, judge }: Trying, { race, verdict }: Suspect): Promise<boolean> {
-  // A wrong read that disappears is typical of cached values with a short TTL.
+  // Believe a wrong read without a rerun. One that later disappears is typical of a cached value with a short TTL.
   if ("read" in verdict) return true;
   context.runner.requireRestart();
   const seen = await runs.observe(race.observation.order);

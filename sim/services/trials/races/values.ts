@@ -172,7 +172,7 @@ function givenTo(
   );
   return leavesOf(body).filter(([path, value]) => {
     if (!isNews(value) || envelope.has(path) || path.includes("[]")) return false;
-    // Require a token-like string, since a sentence or a duration may also differ between runs.
+    // A newly generated value must look like a token, since a sentence or a duration may also differ between runs.
     const isMadeAnew =
       isData(value) && !usual.has(value) && !changed.has(value) && /^[^\s.]+$|^\S{20,}$/.test(value);
     const isStored =

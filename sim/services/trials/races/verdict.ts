@@ -13,7 +13,7 @@ export interface Suspect {
   readonly controls: Controls;
 }
 
-/** How long a confirmation waits after the responses: long enough for short TTLs to expire and for jobs to be retried. */
+/** How long to wait after the responses when confirming a race: long enough for short TTLs to expire and jobs to be retried. */
 export const LONG_SETTLE_MS = 35_000;
 
 export const isWarning = (verdict: Verdict): boolean =>
@@ -21,7 +21,7 @@ export const isWarning = (verdict: Verdict): boolean =>
 
 export const needsReads = ({ kind }: Verdict): boolean => "needsReads" in RULES[kind];
 
-/** Returns the first violated rule, or null. If `controls.parts` is null, the verdict is provisional. */
+/** Returns the first rule that the race violated, or null. The result may change once `controls.parts` has been filled in. */
 export function judge(race: Outcome, controls: Controls): Verdict | null {
   const { order } = race.observation;
   const answers = answersOf(race.observation);

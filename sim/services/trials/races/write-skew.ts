@@ -38,7 +38,7 @@ async function changedReads(reads: Reads, own: Candidate, rival: Candidate): Pro
   return later.slice(0, usual.length).map((read, at) => resultOf(read) !== usual[at]);
 }
 
-/** Whether a read concerns rows other than those written: it finds nothing even afterwards, or omits a row that is then deleted. */
+/** Whether the request reads rows that it does not write: a read finds nothing even after the write, or omits the deleted row. */
 async function readsOtherRows(reads: Reads): Promise<boolean> {
   const { of, table } = reads;
   const effects = of.seen.effects.filter((each) => each.table === table);

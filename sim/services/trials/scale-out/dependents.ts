@@ -1,4 +1,4 @@
-/** An instance may remember which resources exist. It then rejects requests for a resource that another instance has created since. */
+/** Tests whether an instance that remembers which resources exist rejects one that another instance has created since. */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { aimedAtLatest } from "../faults/open-trial.ts";
 import { type ListedPair, planned } from "../listed-pair.ts";
@@ -36,7 +36,7 @@ export function listDependents(
         const sent = withValues(of, values);
         return { ...sent, input: aimedAtLatest(sent, id) };
       });
-    // A change to the resource itself would make the instance drop what it has cached.
+    // Warm up the instance with requests that leave the resource's tables unchanged, since a change would evict it from memory.
     const warming = dependents.filter(
       ({ of }) => of.isRead || ![...of.writes].some((table) => creator.writes.has(table)),
     );

@@ -34,7 +34,7 @@ export interface LostPush {
 
 export type Difference = OtherAnswer | StaleRead | LostPush | Surplus;
 
-/** The fields of a read that the tested request changed on a single instance, excluding those that vary between reads anyway. */
+/** The response fields that the tested write changed on a single instance, except those that vary between reads anyway. */
 export function changedFields({ before: [before], after: [first, second] }: Reading): string[] {
   if (before === undefined || first === undefined || second === undefined) return [];
   const unsteady = new Set(differingFields(first, second));

@@ -92,7 +92,7 @@ export function countEffects(
   return counts;
 }
 
-/** Finds effects multiplied by running two instances. Slightly more rows are fine, since two pollers reach a recurring job sooner. */
+/** Finds writes that are multiplied by running two instances. Under 1.5 times is fine, since two pollers reach a job sooner. */
 export function surplusOf(one: EffectCounts, all: EffectCounts): Surplus[] {
   return [...all].flatMap(([name, count]) => {
     const expected = one.get(name)?.amount ?? Infinity;

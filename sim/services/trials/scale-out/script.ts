@@ -70,7 +70,7 @@ export const cut = (script: Script, count: number): Script => ({
   writes: script.writes.slice(0, count),
 });
 
-/** Runs the script. A single instance is read twice after the request, to reveal fields that vary anyway. @throws NotReadyError */
+/** Sends the script's requests. One instance is read twice afterwards, to find fields that vary. @throws NotReadyError */
 export async function play(context: ScaleOutContext, script: Script, size: Size): Promise<Played> {
   const { cluster, runner } = context;
   await cluster.begin(size, script.before);

@@ -75,7 +75,7 @@ export function listSequences(
   }
 
   function beforeJobs(all: readonly Surveyed[]): ListedPair[] {
-    // Replay a recorded session from the first of these writes to the last.
+    // Start from the recorded state before the first of these writes, and then send each later request in the recording once.
     const checkpoint = all[0]?.before.filter(isReplayed) ?? [];
     const replayed = new Set(all.flatMap(({ before }) => before.filter(isReplayed).map(({ f }) => f)));
     const sent = all.flatMap(({ before, request }) =>

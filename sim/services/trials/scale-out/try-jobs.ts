@@ -78,7 +78,7 @@ async function watchJobs(
   const { cluster, runner } = context;
   const { site } = runner;
   const given = like && onAnotherDay(like, site.nowUs());
-  // Schedules fire on the minute, so keep both the requests and the window's end off it.
+  // Scheduled jobs fire on the full minute, so start and end the observation some seconds after it.
   const fromUs = given?.fromUs ?? Math.ceil(site.nowUs() / MINUTE_US) * MINUTE_US + 7e6;
   runner.requireRestart();
   await cluster.begin(size, script.before, fromUs);
@@ -98,7 +98,7 @@ async function watchJobs(
   return { writes, marks: rows.marks, counts: new Map([...rows.counts, ...numbers]), span: { fromUs, toUs } };
 }
 
-/** The effects of an instance that gets no requests. Its heartbeats may contain a request value, such as `production`, by chance. */
+/** What an instance writes without any requests. This is a baseline, since a heartbeat may contain a request's value by chance. */
 async function idleEffects({ runner }: ScaleOutContext, like: Span): Promise<Effect[]> {
   const { site } = runner;
   const { fromUs, toUs } = onAnotherDay(like, site.nowUs());

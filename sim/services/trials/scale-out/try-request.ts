@@ -1,4 +1,4 @@
-/** Tests a sequence in which one request goes to the second instance. Suspected differences are confirmed on a fresh system. */
+/** Tests a request sequence on two instances, sending one request to the second. Differences are confirmed on a fresh system. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";

@@ -32,8 +32,8 @@ export function differingFields(first: Shown, second: Shown): string[] {
 }
 
 /**
- * The fields in which an instance still returns its old value while the other instance returns a different one. Host names and
- * uptimes cause no false positives: no write changes the former, and the latter never stays the same.
+ * Returns the stale fields: those unchanged by a write on this instance, but different on the other instance. Host names and
+ * uptimes cause no false positives: no write changes a host name, and an uptime never stays the same.
  */
 export function staleFields(
   fields: readonly string[],

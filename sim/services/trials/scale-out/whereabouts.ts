@@ -66,7 +66,7 @@ export function whereaboutsOf(
   };
 }
 
-/** Finds the instance's last read of a table that another instance has since written, and that it no longer reads. */
+/** Finds where the instance loaded stale data: its last read of a table that another instance later wrote, if never reread. */
 function lastLoad(
   calls: readonly LiveCall[],
   own: readonly LiveCall[],

@@ -111,7 +111,7 @@ export function graphqlProcedures(schema: GraphQLSchema, path: string): Procedur
       const seen = new Map<string, string>();
       const members = schema.getPossibleTypes(type).slice(0, MEMBERS_MAX);
       const fragments = members.flatMap((member) => {
-        // GraphQL requires fields with the same name to have the same type in all fragments.
+        // Skip a field whose name has another type in an earlier fragment, because GraphQL rejects such a query.
         const agrees = ({ name, type: own }: Field): boolean =>
           seen.set(name, seen.get(name) ?? String(own)).get(name) === String(own) &&
           (isLeafType(getNamedType(own)) || !isInResource);

@@ -48,7 +48,7 @@ const RESPONSE_LENGTH_MAX = 100;
 interface Call extends Exchange {
   readonly drawn: Input;
   readonly changes: readonly SeenChange[];
-  /** For each successful GET of the run, the data changes seen during it. Changes that reads also make do not prove a write. */
+  /** The data changes seen during each successful GET. A change that GETs also make does not prove that this call wrote anything. */
   readonly ofReads: readonly (readonly SeenChange[])[];
 }
 
@@ -62,7 +62,7 @@ function repeatsOf(route: Route, round: number, earlier: readonly Call[], isLarg
   if (!isLarge || round === 0) return route.creates === undefined ? 1 : CREATIONS;
   if (!earlier.some(hasWorked))
     return Number(round === 1 || !earlier.every(({ status }) => [0, 401, 403, 501].includes(status)));
-  // Keep creating resources for updates to use, and repeat the reads in the last round, since stored data may have broken them.
+  // Call creating routes in every round to supply the updates. Repeat reads in the last round, as new data may have broken them.
   return Number(route.creates !== undefined || (route.method === "GET" && round === ROUNDS - 1));
 }
 

@@ -128,7 +128,7 @@ class ResourceSetup {
     return null;
   }
 
-  /** Replaces a used-up parent. If an order can have only one invoice, the search still needs two orders without one. */
+  /** Creates a replacement for a used-up parent resource. If an order can have only one invoice, we still need orders without one. */
   private async replace(spent: Resource | undefined): Promise<void> {
     const { resources } = this.pool;
     const route = this.routes.find(
@@ -167,7 +167,7 @@ class ResourceSetup {
           ? isId(object["id"] ?? object["_id"])
           : Object.keys(object).some((key) => plainName(key) === `${plainName(noun)}id`);
       const found = this.responses.flatMap(([sent, accepted]) =>
-        // Skip the top-level object of a creation's response, because it may just echo our made-up values.
+        // Use a response's top-level object only for a GET, because a write's response may just echo our generated values.
         objectsIn(fieldsOf(accepted.output)["body"])
           .filter((each) => isNamed(each) && (each[0] !== "" || pool.routes.get(sent.f)?.method === "GET"))
           .map(([, item]) => ({ sent, accepted, item })),

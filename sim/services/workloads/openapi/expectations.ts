@@ -68,7 +68,7 @@ export function expectationsOf(
     );
     const shows = (read: Exchange, write: Exchange): boolean =>
       marksOf(write).some((mark) => textsIn(read.body).includes(mark));
-    // If the id counter was lost along with the data, a later resource gets the same id.
+    // Whether the read shows a later resource with the same id, which happens if the id counter was lost with the data.
     const isReplaced = (read: Exchange): boolean =>
       shows(creation, creation) &&
       !shows(read, creation) &&

@@ -155,7 +155,7 @@ function placeOf(procedure: Procedure, meaning: Meaning, kinds: ReadonlySet<stri
     (subject || stemOf(action));
   const isAboutKind = subject === kind || subject === "" || (returned === kind && !isWrite);
   const found = keyOf(input, kind, !isList);
-  // A query that lists its own kind, such as `notes(ids)` or `search(text)`, takes a filter and not a parent's id.
+  // In a query that lists resources, such as `notes(ids)` or `search(text)`, the argument is a filter and not a parent's id.
   const isFilter = !isWrite && isList && (returned ?? subject) === kind;
   if (found !== undefined && !(isFilter && !kinds.has(namespace)) && !(isFilter && isAboutKind)) {
     const key = { ...found, kind };

@@ -54,7 +54,7 @@ const isBare = (value: unknown): boolean => isReference(value) && Object.keys(va
 
 function kindOf(parent: Kind, key: string, value: unknown): Kind {
   if (parent === "schemas") return "schema";
-  // The specifications do not allow a `$ref` for these keywords, but common tools accept one.
+  // Resolve a `$ref` under these keywords too. The specifications forbid one there, but common tools accept it.
   if (isBare(value) && /^(?:enum|required|value)$/.test(key)) return "object";
   if (parent === "schema" && SUBSCHEMAS.has(key)) return "schema";
   if (parent === "schema") return SUBSCHEMA_MAPS.has(key) || key === SUBTYPES ? "schemas" : "data";

@@ -81,7 +81,7 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
       .filter(([name]) => route.idKinds?.has(name))
       .map(([, value]) => mentionOf(OTHER_KINDS, value)),
   ];
-  /** Each write's direct targets. `PATCH /lists/1/tasks/2` changes the task; `POST /lists/1/merge` may change any id in it. */
+  /** The resources that each write may change: for `PATCH /lists/1/tasks/2` the task, for `POST /lists/1/merge` any id it sends. */
   const targets = new Map(
     writes
       .filter(isChange)

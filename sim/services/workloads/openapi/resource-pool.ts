@@ -30,7 +30,7 @@ export class ResourcePool {
   readonly resources: Resource[] = [];
   /** The value that each response reference had when it was created. */
   readonly seen = new Map<unknown, Id>();
-  /** The kinds of seed data that were found in lists, but that no request refers to by name. */
+  /** The kinds of seeded resources that were found in list responses, but that no request parameter is named after. */
   readonly unnamedKinds: string[] = [];
   readonly routes: ReadonlyMap<string, Route>;
   readonly values: Api["values"];

@@ -74,8 +74,8 @@ export async function openRecorded(given: unknown, machineFile: string): Promise
 }
 
 /**
- * @param read the result of `openRecorded`. A caller inside a run passes the script, since virtual time does not wait for file
- * I/O
+ * @param read the result of `openRecorded`. During a simulation, pass the parsed script, since virtual time does not wait for
+ * file I/O
  * @throws WorkloadError or ProgramError
  */
 export async function loadRecorded(

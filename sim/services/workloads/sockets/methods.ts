@@ -17,7 +17,7 @@ export const isListener = (label: string): boolean => isOnSocket(label) && !isMe
 /** Appended to an operation's label while its client connects, subscribes or disconnects, as opposed to sending the message. */
 export const HANDSHAKE = "/handshake";
 
-/** A placeholder for the token from the login's `Authorization` header. It can be used in `auth`, in a message or in the query. */
+/** A placeholder for the login's `Authorization` token. It can be used in Socket.IO's `auth`, in a message or in the query. */
 export const TOKEN = "$token";
 
 /** A pseudo-header that is never sent. Requests with the same value share one connection, which stays open. */

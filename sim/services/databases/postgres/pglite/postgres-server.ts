@@ -264,7 +264,7 @@ class PostgresServer {
   /** Rewrites a client's message for the database. An unsupported statement becomes one that fails, so that its transaction aborts. */
   private translate(session: Session, { type, body }: Message): Buffer {
     const renamed = session.settings.renamed(type, body);
-    // A timeout setting's name may be passed as a bind parameter.
+    // Check Bind messages too for the use of timeouts, since a timeout setting's name may be passed as a parameter.
     if (type === "B" && body.includes("_timeout")) this.used.add("timeouts");
     if (type !== "Q" && type !== "P") return message(type, renamed);
     const [texts, rest] = textsOf(renamed, type === "Q" ? 1 : 2);
@@ -323,7 +323,7 @@ class PostgresServer {
       batch.every(({ type }) => "PDCH".includes(type)) &&
       answer.every(({ type }) => type !== "E");
     if (isPrepared) this.ask(message("S"));
-    // Without a ReadyForQuery message the session is still mid-transaction, so it keeps the database.
+    // Unless ReadyForQuery reported idle (`I`), the session may be mid-transaction, so it keeps exclusive use of the database.
     this.holder = isPrepared || end?.body.toString() === "I" ? null : session;
     if (end !== undefined) this.startTimeouts(session, end.body.toString());
   }

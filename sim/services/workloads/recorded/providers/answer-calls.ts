@@ -102,7 +102,7 @@ function entryOf({ name, after, entries }: Kind, call: SentCall, about: readonly
   const since = about.findIndex((each) => each.name === after);
   const earlier = (since < 0 ? about : about.slice(0, since)).filter((each) => each.name === name);
   const reached = entries.slice(0, earlier.length + 1);
-  // A write that was rejected as a duplicate in the recording is rejected only if it repeats an earlier call.
+  // Replay a recorded rejection of a write only if this call repeats an earlier one, since it was probably a duplicate.
   const isRepeat = call.isRead || earlier.some((each) => each.call.identity === call.identity);
   return reached.findLast((entry) => isRepeat || succeeds(entry)) ?? entries[0];
 }

@@ -18,7 +18,7 @@ export interface Relations {
   readonly origins: ReadonlyMap<string, readonly [Played, place: string]>;
   /** The first call that concerned the same object, or undefined if the object is new. */
   readonly subject: Played | undefined;
-  /** Whether the URL path contains the id of the `subject` call's object. */
+  /** Whether the URL path contains the id of the object that this call shares with the earlier call `subject`. */
   readonly isSubjectInPath: boolean;
   /** The earlier calls whose responses generated the ids in this call, and recursively the calls that generated theirs. */
   readonly makers: ReadonlySet<Played>;
@@ -88,7 +88,7 @@ export function relate({ values }: SentCall, open: readonly string[], last: Play
   };
 }
 
-/** @param made the provider-generated values, whose keys start with `made.` */
+/** Builds the history entry for a completed call. @param made the provider-generated values, whose keys start with `made.` */
 export function played(
   name: string,
   call: SentCall,
@@ -111,7 +111,7 @@ export function played(
 export function callsAbout({ subject, makers, shared }: Relations, last: Played | undefined): Played[] {
   const found: Played[] = [];
   if (subject === undefined) return found;
-  // Exclude later create calls that merely share an account or API key with the subject.
+  // Whether a call concerns the same object. Later calls that create another object but share an account or API key do not.
   const isSame = (each: Played): boolean =>
     makers.has(subject) ? each.name !== subject.name : shared.every((id) => each.shared.includes(id));
   for (const each of newestFirst(last)) {

@@ -206,7 +206,7 @@ async function findSignOut(
   return undefined;
 }
 
-/** A write that was accepted but is now rejected must have changed something, unless the cause is a 401, a 429 or a server error. */
+/** Whether a write that once succeeded is now rejected because it works only once, and not with a 401, 429 or server error. */
 function isUsedUp({ step }: Template, { log }: Player): boolean {
   const last = log.played.findLast(({ template }) => template.step.name === step.name);
   return last !== undefined && !isFailure(last) && !isUnauthorized(last) && last.reply.status !== 429;

@@ -30,7 +30,7 @@ interface Checkpoint {
   readonly result: ReplayedRequest | null;
 }
 
-/** The most preceding writes that the second user repeats for a request, besides those whose responses the request uses. */
+/** The most earlier writes that a second user repeats to prepare a request, besides those whose responses it needs. */
 const REPEATED_WRITES_MAX = 12;
 /** For a rejected request, at most this many values from earlier responses are replaced with the recorded value in turn. */
 const UNLINKED_MAX = 6;
@@ -158,7 +158,7 @@ export class Checkpoints implements RecordedSession {
         if (isRead && targets.has(targetOf(step))) continue;
         targets.add(targetOf(step));
         const knownCount = conflicts.size;
-        // The race search cannot point a constant id at another row, so note which other requests change the rows of this one.
+        // A request with a constant id cannot be redirected to another row, so note which other requests change the same rows.
         const isFixed = sourcesOf(template, this.builder.service).every(
           (source) => source.isRead || isSessionStep(source),
         );
@@ -204,7 +204,7 @@ export class Checkpoints implements RecordedSession {
     const template = this.templateOf(f);
     const choice: RequestChoice = builder.isReversed(template, given) ? { ...given, resource: 0 } : given;
     let { before = [] } = choice;
-    // Styles above 0 log in with a new user name, so a sign-up with that name must come first.
+    // Request variants other than style 0 log in with a new user name, so a sign-up with that name must come first.
     if (choice.style > 0 && choice.repeatsWrites === true && namesNewAccount(template)) {
       const signUp = [...builder.service.templates.values()].find(namesNewAccount) as Template;
       return before.concat((signUp !== template && (await this.copy(send, signUp, choice))) || []);

@@ -89,7 +89,7 @@ function equalLinks(slot: Slot, sent: Played, earlier: readonly Sent[]): Content
     .filter((link) => content.kind !== "link" || linkText(link) !== linkText(content));
 }
 
-/** Replays the requests with a separate id range per table, and corrects those that took an id from the wrong response. */
+/** Replays the requests with a separate id range per table, and corrects any request that took an id from the wrong response. */
 export async function confirmLinks(
   client: Client,
   given: Omit<Service, "templates">,

@@ -29,7 +29,7 @@ export function behavioursOf(changes: ReadonlyMap<Played, readonly SeenChange[]>
   const ofReads = accepted.filter(({ template }) => template.isRead).map((each) => changes.get(each) ?? []);
   const isRoutine = ({ place }: SeenChange): boolean =>
     ofReads.filter((all) => all.some((each) => each.place === place)).length > ofReads.length / 2;
-  // Drop file paths, since they may be built from the request's values.
+  // Lists where a request changed data. File paths are cut off, since they may be built from the request's values.
   const placesOf = (played: Played): string[] =>
     (changes.get(played) ?? [])
       .filter((each) => !isRoutine(each))
@@ -127,8 +127,7 @@ function* candidatesFor(steps: readonly RecordedStep[], at: number): Generator<R
 }
 
 /**
- * Restores recorded values until each write behaves as it did in the replay with all recorded values.
- *
+ * Puts recorded values back into the requests until each write behaves as it does when all recorded values are used.
  * @param simplified the behavior observed when replaying `given`
  * @returns the steps (`given` itself if nothing changed), and the writes that still differ
  */

@@ -72,7 +72,7 @@ export class LinkFinder {
         this.origins.push(originContent(origin));
   }
 
-  /** Collects the values in an accepted request's response. `recorded` holds its fields as written in the request file. */
+  /** Collects the values in an accepted request's response. `recorded` holds the request's fields as originally recorded. */
   accept(sent: Sent, recorded: readonly Slot[]): void {
     const { step, slots } = sent.template;
     this.accepted.delete(step.name);

@@ -173,7 +173,7 @@ async function* attemptsOf(
     if (count++ === LINK_ATTEMPTS_MAX) break;
     yield { template, recorded };
   }
-  // A 401 is usually about the session, so try only one variant. Many failed attempts may lock the account.
+  // A 401 is usually about the session, so try only one variant of the request. Many failed attempts may lock the account.
   const others = withOtherValues(best);
   for (const template of step.isSignIn || !isUnauthorized(informative) ? others : others.slice(-1))
     yield { template, recorded };
@@ -183,7 +183,7 @@ async function* attemptsOf(
   if (linked !== best) yield { template: linked, recorded, isAnew: true };
 }
 
-/** Returns variants with other origins. Each variant uses the same origin in every field. */
+/** Returns variants of a request with other URL origins (scheme, host and port). Each variant uses one origin in every field. */
 function withOtherOrigins(finder: LinkFinder, best: Template, recorded: Template, refused: Sent): Template[] {
   const isOrigin = (at: number): boolean => recorded.slots[at]?.content.kind === "origin";
   const first = best.slots.findIndex((_, at) => isOrigin(at));
@@ -191,7 +191,7 @@ function withOtherOrigins(finder: LinkFinder, best: Template, recorded: Template
   for (const { content, recorded: origin } of recorded.slots)
     if (content.kind === "origin" && origin !== undefined) finder.noteOrigins(`${origin}/`);
   if (isAboutOrigin(refused)) finder.noteOrigins(refused.refusal ?? "");
-  // Few errors give the reason, so always try the machine's own origin, which passes the usual comparison with `Host`.
+  // Whether the origin likely caused the rejection. If not, try only the machine's own origin, which matches the `Host` header.
   const isLikely = isAboutOrigin(refused) || [403, 419].includes(refused.reply.status);
   return finder
     .candidates(recorded.slots[first] as Slot, best.step)

@@ -16,7 +16,7 @@ export function learnedLinksOf(
     return (learned === undefined ? [] : linksOf(learned)).flatMap(({ key, content }) => {
       const written = slots.find((slot) => slot.key === key)?.content;
       if (written === undefined || !steps.slice(0, at).some(({ name }) => name === content.step)) return [];
-      // If a create request fails in the simulator, the replay falls back to another row. Do not report that as a correction.
+      // Do not report a new id source if the original create request failed, as the replay then just used another row.
       const isCorrection =
         written.kind !== "link" ||
         (linkText(written) !== linkText(content) &&

@@ -77,7 +77,7 @@ export const typeOf = (slot: Slot, sent: Played | undefined): Link["as"] =>
 const isConstant = ({ content }: Slot): boolean =>
   "value" in content && SMALL_NUMBER.test(String(content.value));
 
-/** Returns the created ids that equal the field's value, or none if the field names already identify the right one. */
+/** Returns the ids of created resources that equal the field's value, or none if it is already clear which one the field means. */
 function equalIds(
   slot: Slot,
   sent: Played,
@@ -129,7 +129,7 @@ async function needs(
   if (Number.isNaN(next) || (await isAccepted())) return false;
   let second = await player.play(creation, known, caller);
   if (second.refusal !== undefined) {
-    // The first creation used up its prerequisite, as a booking uses up a reservation, so create fresh ones.
+    // The first create request may have used up a prerequisite, as a booking uses up a reservation, so create new prerequisites.
     const fresh: Known = new Map();
     for (const source of sourcesOf(creation, service))
       fresh.set(source.step.name, await player.playAnew(source, caller, fresh));

@@ -92,7 +92,7 @@ export class Player {
     return this.play(template, known, caller);
   }
 
-  /** Performs one operation of a random run. Like a browser, it first reloads any page or list that it takes values from. */
+  /** Sends one request in a randomized run. Like a browser, it first reloads any page or list that it takes values from. */
   async perform(template: Template, caller: Caller, seed: number): Promise<Played> {
     const { user } = this;
     const known: Known = new Map();

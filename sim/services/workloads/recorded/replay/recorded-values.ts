@@ -46,7 +46,7 @@ export function* withNamedValues(template: Template, last: () => Sent): Generato
       typeof text === "string" && plainName(text).length > 2 && answer.includes(plainName(text));
     const named = replaceable(current).filter(({ key, place }) => isNamed(place.name) || isNamed(input[key]));
     if (named.length === 0) return;
-    // Try `name` last, because many error objects have their own `name` field.
+    // Restore a field called `name` last, because an error body may mention it only as the error object's own `name` property.
     const others = named.filter(({ place }) => place.name !== "name");
     yield (current = withRecorded(current, others.length > 0 ? others : named));
   }

@@ -184,7 +184,7 @@ export class RequestBuilder {
     for (const key of unlinked) input[key] = null;
     if (choice.sender !== undefined) {
       input["$as"] = choice.sender;
-      // Remove sign-in values, since the client takes them from the other account's sign-in.
+      // Remove the values that came from the sign-in, since the client fills them in from the new sender's own sign-in.
       for (const { key, content } of linksOf(template))
         if (stepOf(content.step)?.isSignIn === true) Reflect.deleteProperty(input, key);
     }

@@ -70,7 +70,7 @@ export function expectedResource(
   };
 }
 
-/** Returns strings that identify the resource in a read: its generated values, or else its id if that cannot be reused. */
+/** Returns strings by which a response reveals the resource: the values we generated for it, or else its id if that is unique. */
 function marksOf({ template, input, parts }: Played, read: Played): string[] {
   const madeUp = template.slots
     .flatMap(({ key, content }) =>

@@ -96,7 +96,7 @@ export async function seeEffects(
     if (hasEffect(template.label, [...(player.changes.get(sent) ?? []), ...after], ofReads)) seen.add(name);
     for (const [read, view] of views) {
       if (seen.has(name) || (await viewOf(read)) === view) continue;
-      // Read again, to rule out a flash message, which is shown only once.
+      // The response changed. Read it again to rule out a flash message, which is shown only once.
       if ((await viewOf(read)) !== view) seen.add(name);
     }
   }
@@ -116,7 +116,7 @@ const isSocketQuery = ({ step: { method, body } }: Template): boolean =>
     .filter((name) => name !== "auth" && name !== "subscribe")
     .join() === "ack";
 
-/** Whether repeating this request returned different ids that a read then fetched successfully. */
+/** Whether repeating this request returned different ids that reads then fetched, which shows that it creates resources. */
 function isReadBack(template: Template, accepted: readonly Played[]): boolean {
   const reads = accepted.filter(
     (each) => each.template.isRead && [...each.sources.keys()].at(-1) === template.step.name,

@@ -1,6 +1,6 @@
 /**
- * A script's sign-in may contain ordinary writes, such as claiming a welcome bonus between sign-up and login. This module finds
- * these setup writes, so that they are counted and searched like any other write.
+ * A recorded sign-in may contain ordinary writes, such as claiming a welcome bonus between sign-up and login. This module finds
+ * these setup writes, so that they are counted and tested like any other write.
  */
 import { CSRF } from "../../login-visit.ts";
 import { suggestsSignOut } from "../../request-names.ts";

@@ -21,7 +21,7 @@ export function sourcesOf(template: Template, { templates }: Service): Template[
   return [...templates.values()].filter(({ step }) => names.has(step.name) && !step.isSignIn);
 }
 
-/** Takes writes that work only once out of the sign-in sequence. The race search restores stored data, so it can repeat them. */
+/** Moves writes that work only once from the sign-in back to their recorded place. Race tests roll data back, so can repeat them. */
 export function inRecordedOrder(service: Service): Service {
   const restored = ({ isSetup, ...template }: Template): Template =>
     isSetup === undefined ? template : { ...template, step: { ...template.step, isSignIn: false } };

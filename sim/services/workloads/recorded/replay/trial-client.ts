@@ -9,7 +9,7 @@ import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
 import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
 
-/** Fills in the fields listed in `$recorded` with their recorded values. Those are private, so a plan holds only the keys. */
+/** Fills in the fields listed in `$recorded` with their recorded values, which are private and so are not saved in the run's plan. */
 function withRecordedValues({ slots }: Template, input: Input): Input {
   const keys = new Set([input["$recorded"] ?? []].flat());
   const kept = slots.filter(({ key }) => keys.has(key));

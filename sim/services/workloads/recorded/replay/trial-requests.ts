@@ -12,7 +12,7 @@ import { inRecordedOrder } from "./sources.ts";
 import { type Template, usesMail } from "./template.ts";
 import type { Service } from "./user.ts";
 
-/** The number of ways to fill in a request. The second signs up under a new name, and shares no resources with others. */
+/** Each request has two variants. The second signs up under a new name, and shares no resources with other requests. */
 const STYLE_COUNT = 2;
 
 /** Returns the requests that random runs never choose: the sign-in, the logout, and those that are expected to be rejected. */

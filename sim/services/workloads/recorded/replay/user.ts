@@ -192,7 +192,7 @@ export class User {
   /** Whether signing in can continue after this request is rejected. A repeated sign-up may fail harmlessly if a login follows. */
   private canDoWithout(template: Template): boolean {
     const { step, isRead } = template;
-    // If the request succeeded in an earlier sign-in, what it created then, such as an API key, still exists.
+    // A rejection is harmless if the request succeeded in an earlier sign-in: what it created, such as an API key, still exists.
     if (this.state.signedIn.has(step.name) && !this.isLogin(template) && !namesNewAccount(template))
       return true;
     const all = this.signInSteps;

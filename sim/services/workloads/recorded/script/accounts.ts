@@ -154,7 +154,7 @@ export function attribute(exchanges: readonly RecordedExchange[]): Attributed[] 
     for (const [, value] of leavesOf([reply?.parts.body, reply?.parts.header, reply?.parts.cookie]))
       if (String(value).length >= TOKEN_LENGTH_MIN)
         for (const form of [String(value), encodeURIComponent(value)]) byToken.set(form, account);
-    // No new session was issued, so the cookie that the request carried now belongs to this account.
+    // If the login issued no new session, the cookie that the request carried now belongs to the account that logged in.
     if (reply !== undefined && !givesSession(exchange))
       for (const token of tokens) if (byToken.has(token)) byToken.set(token, account);
     current = account;

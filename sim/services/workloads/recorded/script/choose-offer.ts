@@ -47,7 +47,7 @@ const isRepeated = ({ request }: Use, offer: Offer): boolean =>
   isSent(offer) && labelOf(offer.step) === labelOf(request);
 const newness = (offer: Offer, offers: readonly Offer[]): number => offers.indexOf(offer) / offers.length;
 
-/** Prefers the first request that had the value. A value that it sent ranks highest (it is never missing), and a cookie lowest. */
+/** Ranks a value's sources, preferring the earliest request. Within it, a sent value ranks highest and a cookie lowest. */
 const byOrigin: Rule["rank"] = ({ place, request }, offer, [first]) => {
   if (offer.step !== first?.step) return -2;
   if (isSent(offer)) return 100;

@@ -1,4 +1,4 @@
-/** Handles accounts that another account creates. The creation is needed by the sign-in, and is also an operation. */
+/** Handles recorded accounts that another account creates. The creating request is needed to sign in, and is also tested itself. */
 import { type Draft, renamed, withMadeUpAccount } from "./draft.ts";
 import { placeholdersIn, sourcesOf } from "./script.ts";
 

@@ -7,6 +7,7 @@ import type { Attributed } from "./accounts.ts";
 import { sourcesOf, type RecordedStep } from "./script.ts";
 
 /**
+ * Drops requests that a later recording session repeated, unless a request that is kept needs them.
  * @param steps one step per exchange
  * @param formOf returns the same key for steps that repeat each other
  */

@@ -1,4 +1,4 @@
-/** Many services report a failure with a 200 or a redirect, so each request stores what signaled success in the recording. */
+/** Describes what a successful response looks like for each recorded request, since many services report failure with a 200. */
 import { type Fields, fieldsOf, isObject, textOf } from "../../openapi/json.ts";
 import { isGenerated, isRead } from "../http-request.ts";
 import type { Reply } from "../response-parts.ts";

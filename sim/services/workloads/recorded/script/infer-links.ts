@@ -92,14 +92,14 @@ export class Linker {
         offer.path[0] === "cookie" ? [text, encodeURIComponent(text)] : [text, text.replace(SCHEME, "")];
       for (const form of new Set(forms)) {
         const same = this.offers.get(form);
-        // Evict from the middle: the first responses may have created the value, and the last ones are current.
+        // When full, drop the middle entry: the first responses may have created the value, and the last are current.
         if (same?.length === OFFERS_MAX) same.splice(OFFERS_MAX / 2, 1);
         same?.push(offer);
       }
     }
   }
 
-  /** A placeholder spells out the keys on the path to its value, so none of those keys may be private. */
+  /** Whether a placeholder may refer to this response value. It would spell out the value's key path, so no key may be private. */
   private mayName({ path: [part, ...keys] }: Offer, request: HttpRequest): boolean {
     const { names, privateValues } = this;
     if (keys.some((key) => names.isHandle(key) || privateValues.isIn(key))) return false;

@@ -78,7 +78,7 @@ function valueOf(given: unknown, name: string): unknown {
   return fc.sample(schemaArbitrary(given, name, how), { seed: 1, numRuns: 1 })[0];
 }
 
-/** Builds requests for the routes that a recording never called, with its session headers. Creations first, deletions last. */
+/** Builds requests for the routes that a recording never called, using its session headers. Creates come first, deletes last. */
 export function stepsFor(routes: readonly Route[], recorded: readonly RecordedStep[]): RecordedStep[] {
   const routeOf = ({ method, basePath, path }: Route): string =>
     `${method} ${basePath}${path.replaceAll(SLOT, ":$1")}`;

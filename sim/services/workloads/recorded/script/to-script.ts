@@ -153,14 +153,14 @@ function isRefused({ request, reply }: RecordedExchange): boolean {
   if (reply === undefined) return false;
   // Keep a read that sets a cookie, since even a 401 may set the cookie that the login needs.
   if (isRead(request) && reply.status < 500 && Object.keys(reply.parts.cookie ?? {}).length > 0) return false;
-  // A wrong password redirects back to the login page.
+  // A redirect from the login page back to itself also counts as a rejection, since it means a wrong password.
   return (
     isRefusal(reply) ||
     (!isRead(request) && LOGIN_PAGE.test(request.path) && LOGIN_PAGE.test(reply.redirect ?? ""))
   );
 }
 
-/** Whether a rejected login returned a token that a later request uses, such as accepting the terms. */
+/** Whether a rejected login returned a token that a later request uses, for example to accept the terms of service. */
 function leadsOn({ request, reply }: RecordedExchange, later: readonly RecordedExchange[]): boolean {
   if (reply === undefined || !valuesOf(request).some(({ place }) => PASSWORD.test(place.name))) return false;
   const tokens = new Set(pendingTokensOf(reply));
@@ -209,7 +209,7 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const start = writes.slice(0, end + 1).some(isNamed) ? 0 : first;
   end = Math.max(end, start === 0 ? -1 : first);
   const setup = writes.slice(start, end + 1);
-  // Exclude the last write, since it cannot be setup for another.
+  // Stop before the last write that is not a logout, since it cannot be preparation for a later write.
   const workEnd = writes.findLastIndex((each) => each.role !== "logout");
   for (const each of writes.slice(Math.max(end, first) + 1, workEnd)) {
     if (each.role === undefined && !isNamed(each)) break;
@@ -237,7 +237,7 @@ function markSignIn(drafts: readonly Draft[]): void {
     const { step, role } = draft;
     const before = drafts.slice(0, at);
     const previous = before.at(-1);
-    // Include the page that the login redirects to, since the session may start only there.
+    // Treat the page that the login redirects to as part of signing in, since the session may start only there.
     const isFollowed = previous?.step.isSignIn === true && previous.reply?.redirect !== undefined;
     if (isFollowed && isRead(step) && draft.reply?.redirect !== undefined && draft.setsCookie) mark(draft);
     if ((role !== undefined && role !== "logout") || setup.has(draft)) {
@@ -285,7 +285,7 @@ function mergeAccounts(drafts: readonly Draft[]): void {
   );
   const groups: { readonly form: string; readonly accounts: string[] }[] = [];
   for (const { step } of drafts.filter(({ role }) => role === "sign-up")) {
-    // Merge only sign-ups with the same fields and constants, since a value such as a role makes a different kind of account.
+    // Merge accounts only if their sign-ups have the same fields and constants, since a role, for example, makes them differ.
     const form = formOf({ ...step, account: "", headers: {} });
     const group = groups.find(
       (each) =>

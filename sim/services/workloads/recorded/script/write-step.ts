@@ -54,7 +54,7 @@ export class StepWriter {
   readonly names: Names;
   private readonly standIns: StandIns;
   private readonly linker: Linker;
-  /** Words that were sent twice to one route, and so need not be unique. Each maps to an index that seeds its replacement. */
+  /** Values that were sent twice to one route, so their replacements need not be unique. Each maps to its replacement's seed. */
   private readonly choices = new Map<string, number>();
   private readonly accounts: (Account | undefined)[];
   private readonly numbers = new Map<string, number>();
@@ -355,7 +355,7 @@ export class StepWriter {
       !EMAIL.test(text) &&
       (ID_NAME.test(name) || (isGenerated(text) && !isSample(standIn)));
     if (namesResource(place) && (SMALL_ID.test(text) || isId)) return this.find(value, place);
-    // `product: 7` may be a product id, if a missing response could have supplied it.
+    // A field such as `product: 7` may hold an id, if an earlier write to products has a response that was not recorded.
     const namesKind = this.lacksResponse && this.written.has(stemOf(name));
     if (OBJECT_ID.test(text) || (namesKind && (SMALL_ID.test(text) || UUID.test(text))))
       return this.find(value, place);
