@@ -109,7 +109,7 @@ export class EffectWatcher {
     return rows;
   }
 
-  /** Separates id ranges without watching. Call it inside an event. @returns a function that reports success once time has advanced */
+  /** Gives each table its own id range. Call it inside an event. @returns a success check, to call once time has advanced */
   scheduleSeparateIds(): () => boolean {
     const claim = createRanges();
     const stores = this.stores.filter(

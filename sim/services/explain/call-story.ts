@@ -263,7 +263,7 @@ function eventsAround(
       return false;
     return Math.max(timeUs, Number(endMs ?? 0) * 1000) >= fromUs && isThere(machine);
   });
-  // A power loss crashes every machine, including the clients' machine.
+  // Whether a listed fault caused the event. A power loss is matched by time, since it crashes every machine at once.
   const isOfFault = ({ cause, timeUs }: TraceEvent): boolean =>
     faults.some(
       (fault) =>

@@ -50,7 +50,7 @@ function rowCountOf({ protocol, kind, access, action, answer }: Call): number | 
   return isSql && answer.summary.startsWith("{") ? 1 : null;
 }
 
-/** @param rest the write, followed by the remaining calls of its transaction */
+/** Returns a suffix such as ", then rolled back". @param rest the write, followed by the remaining calls of its transaction */
 function endText(rest: readonly Call[]): string {
   const last = rest.at(-1) as Call;
   const outcome = transactionOutcome(last, last.answer);

@@ -73,7 +73,7 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
     const [, path, args = ""] =
       /^\S*node\S* (?:-\S+ )*(.+?\.[cm]?[jt]s)(?: (.*))?$/.exec(seen.commands.at(-1) ?? "") ?? [];
     const program = resolve(app.launch.cwd ?? app.folder, path ?? ".");
-    // A real server may spawn a helper too, so a launcher must have no ports, outgoing connections or routes.
+    // Treat the program as a mere launcher only if it has no ports, connections or routes, since servers spawn helpers too.
     const isLauncher =
       seen.listening.size + seen.targets.size + (seen.frameworks?.routes().length ?? 0) === 0;
     if (!isLauncher || !isFile(program) || !/child_process\.\w+ cannot/.test(troubleOf(boot, app))) return;

@@ -7,7 +7,7 @@ import type { ServiceInvariant, ServiceSystem } from "./service-system.ts";
 
 const SUMMARY_LENGTH_MAX = 200;
 
-/** The result's `start` throws, because the service host starts the machines instead. */
+/** Converts the services to a generic system definition. Its `start` throws, because the machines are started separately. */
 export function ownSystemFrom(services: ServiceSystem): OwnSystem {
   const {
     machines,

@@ -18,7 +18,7 @@ const TIMEOUT_MS = 5000;
 
 type OnBaseline = ((record: RunRecord) => void) | undefined;
 
-/** Describes a crash during the fault-free run. It is reported here, since the search may never resend the request that caused it. */
+/** Describes a crash in the fault-free run. It is reported here, since later tests may never resend the request that caused it. */
 const crashesIn = ({ endings = [] }: RunRecord, called: string, readyMs: number): string[] =>
   endings
     .filter(({ machine, atUs }) => machine === called && atUs > readyMs * 1000)
@@ -149,7 +149,7 @@ export class BaselineRuns {
       watch,
     );
     await attempt.catch((error: unknown) => {
-      // Test files send their own requests, which we do not see, so look for the status in the error message.
+      // We do not see the requests that test files send, so look for a 502 or 503 in the error message.
       if (/\b50[23]\b/.test(String(error)))
         refused ??= [`http://${this.context.machines[0]}:${this.context.port}/`];
     });

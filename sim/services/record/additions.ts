@@ -21,7 +21,7 @@ export interface YamlVersions {
 
 export interface Added {
   readonly text: string;
-  /** For each added entry, maps the key of its recorded values in `next` to its key in the merged file. */
+  /** For each added entry, maps the key of its recorded values in the new recording to their key in the merged file. */
   readonly added: ReadonlyMap<string, string>;
 }
 

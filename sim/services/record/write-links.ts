@@ -42,7 +42,7 @@ export function withLinks(file: RequestFile, links: readonly LearnedLink[]): Req
       const constant = entry.getIn([step.encoding, ...place.path], true);
       if (link === undefined || !isScalar(constant)) continue;
       Object.assign(constant, { value: link, type: "QUOTE_DOUBLE" });
-      // Insert the old constant here, since recorded values are matched to placeholders by position.
+      // Save the replaced constant at this position, since recorded values are matched to placeholders by position.
       recorded?.splice(position++, 0, content.value);
     }
     visit(entry, {

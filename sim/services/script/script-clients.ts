@@ -25,7 +25,7 @@ export const RESPONSE_MS = 0.001;
 export class ScriptClients {
   /** The ids of the calls that the consistency model and the built-in checks ignore. */
   readonly unjudgedIds = new Set<string>();
-  /** The keys used by the calls that are checked. */
+  /** The data keys used by the calls that the consistency model checks. */
   readonly keys = new Set<string>();
   /** All of the script's calls, keyed by operation id. */
   readonly trackedCalls = new Map<string, TrackedCall>();

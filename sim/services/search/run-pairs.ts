@@ -161,7 +161,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   const system = systemOf(registry, { system: job.system as string });
   const isNew = ({ isSuspect, cause = "" }: PairResult): boolean => isSuspect && !confirmedCauses.has(cause);
 
-  /** Tallies one pair. A newly suspected bug is first confirmed with a small run of its own. */
+  /** Returns the statistics for one request pair. A newly suspected bug is first confirmed in a small separate run. */
   async function tallyOf(seed: number, result: PairResult, search: Outcome | undefined): Promise<JobTally> {
     const confirmed = isNew(result)
       ? await runPlan(planOf(registry, job, seed, result.suspectTrial)).catch(unlessStopped)

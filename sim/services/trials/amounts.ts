@@ -30,7 +30,7 @@ export const sentNumbersIn = (seen: Observation): number[] =>
     .map((value) => Math.abs(numberIn(JSON.stringify(value))))
     .filter((value) => !Number.isNaN(value));
 
-/** Whether two values differ by an amount. A difference of 1 per step indicates a counter, unless a client sent the number 1. */
+/** Whether two values differ by an amount such as a price. A change of 1 per step is a counter, unless a client sent 1. */
 export function differByAmount(
   a: string | undefined,
   b: string | undefined,

@@ -19,7 +19,7 @@ const UPTIME_MS_MAX = 300_000;
 /** How many other operations to try as the second request if the first cannot be repeated. */
 const PARTNERS_MAX = 3;
 
-/** `batched with data` means that the batch contains values from the requests, and that none of them is lost. */
+/** How a service calls a third-party route. `batched with data`: the batch carries the requests' values, and loses none. */
 type Delivery = "per request" | "batched" | "batched with data";
 
 /** Finds third-party routes that the service calls in batches. A route is excluded if any operation calls it per request. */
@@ -72,7 +72,7 @@ async function deliveryOf(
   if (apart === null) return null;
   // The service may intend to call only for the first request, as with a welcome email. That is not batching.
   if (callCountIn(apart) <= 1) return "per request";
-  // A timer that drops one of the two requests also makes a single call, so check that all data arrived.
+  // Check that all data arrived, since a timer that drops one of the two requests also results in a single call.
   const dueCount = deliveredCountIn(apart, table);
   if (deliveredCountIn(together, table) < dueCount) return "per request";
   return dueCount > 0 ? "batched with data" : "batched";

@@ -68,7 +68,7 @@ export async function findPairs(site: Site, options: CatalogOptions): Promise<Tr
   const leftOut = {
     [RACES]: leftOutOf(found, "races", raceSettings),
     [PARTIAL_FAILURES]: leftOutOf(found, "partialFailures", partialFailures),
-    // Ignore no tables for scale-out: scheduled jobs write to exactly the tables that the other scenarios ignore.
+    // Multi-instance tests ignore no tables, since they check scheduled jobs, which write the tables that others ignore.
     [SCALE_OUT]: { ignoredTables: [], bookkeeping: [...found.bookkeeping], notes: [] },
   };
   const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);

@@ -55,7 +55,7 @@ export function touches(call: LiveCall, side: "reads" | "writes", table: string)
     .some((name) => name === own || own.endsWith(`.${name}`) || name.endsWith(`.${own}`));
 }
 
-/** @param index the index of the request that ran first */
+/** Summarizes one request's calls and data accesses. @param index the index of that request, which must have run first */
 export function profileOf(
   { answers, calls: all, waits: allWaits = [], effects }: Observation,
   index: number,

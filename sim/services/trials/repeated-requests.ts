@@ -152,7 +152,7 @@ export function withOtherRows(
     const countIn = (words: ReadonlySet<string>): number => sent.filter((word) => words.has(word)).length;
     return countIn(keys) + countIn(values) + 2 * Number(referencesOf(request).some((id) => named.has(id)));
   }
-  // Deduplicate by target, since two reads may resolve to the same resource in the trial's state.
+  // Identifies what a read fetches, to drop duplicates: two recorded reads may resolve to the same resource here.
   const targetOf = ({ source, request }: Surveyed): string =>
     referencesOf(request).length === 0
       ? request.f

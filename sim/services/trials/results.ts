@@ -20,7 +20,7 @@ export interface PairResult {
   readonly isSuspect: boolean;
   /** Set if a failure was suspected, but the machine file lists it under `accept`. */
   readonly isAccepted?: boolean;
-  /** The call that the fault targets, if the request no longer makes it. */
+  /** Set to the call that the fault should hit, if the request no longer makes that call. */
   readonly goneCall?: string;
   readonly warning?: string;
   /** The key by which duplicate warnings are merged. Default: the warning's text. */
@@ -125,7 +125,7 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
 export const settingText = (field: string, name: string, list = "accept"): string =>
   `${field}: { ${list}: [${JSON.stringify(name)}] }`;
 
-/** @param subject names what was tested, for the warning that is shown if the confirmation run does not fail */
+/** Wraps a finding as a test result. @param subject what was tested, for the warning shown if a rerun does not fail */
 export function reported(finding: TrialFinding, isFailure: boolean, subject?: string): TriedPair {
   const { cause = "", rule, summary } = finding;
   const suspicion = `${subject} broke the rule ${rule} in a search, but not in a run of its own.`;

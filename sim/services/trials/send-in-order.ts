@@ -12,7 +12,7 @@ export interface Trial {
   readonly settleMs: number;
   /** The pause between the requests of a sequence. Default: `settleMs`. */
   readonly pauseMs?: number;
-  /** Start in a later clock second than the setup or than now, since tokens signed within the same second may be identical. */
+  /** Waits for the next clock second after the setup or after now, since tokens signed in one second may be identical. */
   readonly inSecondAfter?: "setup" | "now";
   /** Sends the second request to another machine, if there is one. */
   readonly isApart?: boolean;

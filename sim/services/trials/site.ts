@@ -32,7 +32,7 @@ export interface Site {
   readonly machines: readonly string[];
   /** Maps each machine to the name of the service that it runs. */
   readonly services: ReadonlyMap<string, string>;
-  /** Whether clients resend a request after a 429. See the plan rule `other-addresses`. */
+  /** Whether clients resend a request from another IP address after a 429, as the plan rule `other-addresses` allows. */
   readonly resendsAfterLimits?: boolean;
   readonly tests?: RecordedTests | undefined;
   roleOf(machine: string): Role;

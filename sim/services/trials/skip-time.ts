@@ -43,7 +43,7 @@ export async function* fireOnTime(site: Site, timers: readonly PendingTimer[]): 
   }
 }
 
-/** Run normally for this long after a skip, for schedules without their own timer: those kept in a store or checked every second. */
+/** After skipping time, simulate this long normally, to reach schedules that are kept in a database or polled every second. */
 const UNSKIPPED_MS = 11 * 60_000;
 
 /** Skips a day and on to midnight, when most schedules are due, then fires each timer once. @returns whether `isDone` became true */

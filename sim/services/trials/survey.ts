@@ -220,7 +220,7 @@ export class Survey {
     return found !== null && "choice" in found ? found : null;
   }
 
-  /** As `variant`, but returns the rejection. Null if the operation has no such request. */
+  /** Like `variant`, but returns the response if the request is rejected. Null if no such request can be built. */
   tryVariant(
     of: Surveyed,
     change: Partial<RequestChoice>,

@@ -22,7 +22,7 @@ export interface TrialSearch {
   searchShortfall(subject: string, options?: SurveyOptions): Promise<string | undefined>;
   /** The job of a scenario, or why the system cannot be searched. */
   jobOf(registry: Registry, subject: string, scenario: TrialScenario): Promise<Job | string>;
-  /** Searches all pairs, and yields the seeds to confirm. After each run, calls `onSearched` with why it tested nothing, or null. */
+  /** Yields the seeds of request pairs with suspected bugs. After each run, calls `onSearched` with why it tested nothing, or null. */
   suspects(registry: Registry, job: Job, onSearched: (why: Untested | null) => void): AsyncIterable<number>;
   /** Builds a minimal plan for one pair, to confirm a suspected failure. @throws RangeError for a seed that has no pair */
   pairPlan(subject: TrialSubject, catalog: TrialCatalog, seed: number, suspect?: SuspectTrial): Plan;
@@ -50,7 +50,7 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly uncaptured?: readonly string[];
   /** The routes that read and change a stored amount, but never reached a limit when repeated. */
   readonly untestedLimits?: readonly string[];
-  /** The read-then-write accesses that the search must cover. Set only for the race search of a recorded session. */
+  /** The routes that read a row and then write it, and so must be tested for races. Set only for recorded sessions. */
   readonly obligations?: readonly CatalogObligation[];
   /** Why the search could not start. If set, the catalog has no pairs, and its first seed reports an error. */
   readonly failure?: string;

@@ -42,7 +42,7 @@ export function pairPlan(
 export function searchPlan(subject: TrialSubject, catalog: TrialCatalog, first: number, last: number): Plan {
   const listed = catalog.pairs.slice(first - 1, last).filter(({ isUnchanged }) => isUnchanged !== true);
   const all = listed.map(({ pair }) => pair);
-  // A test of the first start runs alone, since the other pairs can skip that start.
+  // A test of the service's first startup gets its own run, so that the other tests can skip that slow startup.
   const pairs = catalog.firstReadyMs !== undefined && triesFirstStart(all) ? all.slice(0, 1) : all;
   const setup = catalog.setup.filter((id) => listed.some((each) => each.setup.includes(id)));
   const { storedReads } = catalog;

@@ -178,7 +178,7 @@ export class TrialRunner {
     if (before.some(({ f }) => f !== LOAD_STATE)) await this.settle(this.setupSettleMs);
   }
 
-  /** Sends a recorded request for the first time, `waitMs` after `before`. Call `enter` before the next test. */
+  /** Sends a recorded request for the first time, `waitMs` after the requests in `before`. Call `enter` before the next test. */
   async replay(before: readonly PlanOperation[], request: PlanOperation, waitMs: number): Promise<Entry> {
     await this.moveTo(before);
     if (waitMs > 0) await this.settle(waitMs);

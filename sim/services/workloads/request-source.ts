@@ -73,7 +73,7 @@ export interface SessionReplay {
   readonly requests: readonly PlanOperation[];
   /** The number of requests that were rejected, plus the number of writes that stored nothing. */
   readonly missCount: number;
-  /** Makes the search use this replay: each request will be tested in the state that it had here. */
+  /** Makes later tests use this replay: each request is then tested in the state that preceded it in this replay. */
   adopt(): void;
 }
 

@@ -82,7 +82,7 @@ export async function loadInstalled(
 
 interface Start {
   readonly files: ServerFiles;
-  /** How many times a server was started on these files after they were prepared. Each start needs another seed and time. */
+  /** How many times a server has already started on these files. Each further start needs a different seed and time. */
   readonly templateCount: number;
   /** An existing, unused server process to reuse. */
   readonly idle?: ServerProcess | undefined;

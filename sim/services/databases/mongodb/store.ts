@@ -53,7 +53,7 @@ export function openMongodb(access: ServerAccess): Store {
         const [added, removed] = [step.added.map(documentOf), step.removed.map(documentOf)];
         const writes = collections.tracked.get(table)?.writes ?? noWrites();
         for (const { _id } of [...added, ...removed]) writes.ids.push(_id);
-        // Restored documents may be stored after those that a client has just added, so read further back from the end.
+        // Restored documents may be stored after newly added ones, so count them among the last documents to reread.
         if (writes.appendedCount > 0) writes.appendedCount += removed.length;
         const remove = (documents: readonly Document[]): unknown => {
           const deletes = [{ q: { _id: { $in: documents.map(({ _id }) => _id) } }, limit: 0 }];

@@ -111,7 +111,7 @@ export function watchTables(access: ServerAccess): WatchedTables {
   /** Returns the tables whose row hash has not changed since they were last read. */
   function unchangedAmong(places: readonly string[]): Set<string> {
     if (places.length === 0) return new Set();
-    // Many tables are empty, and their fingerprint of 0 is quicker to check with a count.
+    // For a table that was empty (fingerprint 0), count the rows, which is quicker than hashing them.
     const queries = places.map((place) =>
       fingerprints.get(place) === "0"
         ? `(select count(*) from ${place})`

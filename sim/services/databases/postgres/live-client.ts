@@ -77,7 +77,7 @@ export async function connectPostgres(connection: LiveConnection): Promise<Postg
       if (SEQUENCE_STATE.test(sql)) return encoded(await ask("select 1, false"));
       return encoded(await ask(REPLACED.test(sql) ? TIMEOUTS : sql));
     }
-    // Any other message means that `pg_dump` is disconnecting.
+    // A message other than a query means that `pg_dump` is disconnecting.
     if (request !== undefined) {
       isInSession = false;
       await ask("deallocate all");

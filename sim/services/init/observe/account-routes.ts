@@ -169,7 +169,7 @@ export async function learnSignUp(
     const body = bodyFor(account);
     const answer = await caller.call(route, body as Shape);
     const isSure = isAccepted(answer) || answer.status === 302 || answer.status === 303;
-    // A 5xx may come after the user was stored, for example if the confirmation email could not be sent.
+    // Keep a 5xx as a fallback, since the user may have been stored, for example if only the confirmation email failed.
     if (isSure || (best === undefined && answer.status >= 500))
       best = { path: targetOf(route), body, bodyFor, optional: answer.reads, isSure };
     return isSure ? { ...answer, status: 200, reads: [] } : answer;

@@ -110,7 +110,7 @@ function machineOf({ cache, existing }: BootInputs, draft: Draft, name: string):
   return existing && own ? withNewVariables(machine, existing.base.apps[0], draft.apps[0]) : machine;
 }
 
-/** Passes the first program's new variables to a database's setup steps, which share that program's settings. */
+/** Passes variables newly added to the main program on to a database's setup steps, which share that program's settings. */
 function withNewVariables(machine: Machine, base: App, app: App): Machine {
   const added = Object.entries(app.env).filter(([name, value]) => base.env[name] !== value);
   const [[kind, settings]] = Object.entries(machine) as [

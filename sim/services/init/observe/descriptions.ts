@@ -74,7 +74,7 @@ export async function servedDescription(
     asked.add(path);
     const found = await findDescription(ask, path);
     if (!("description" in found)) continue;
-    // If the description is in a script, name its page, since the script may be filled in only once the page is requested.
+    // If the API description is in a script, use the path of its page, since requesting the page may be what fills it in.
     return tryDescription(
       `GET ${found.path.endsWith(".js") ? path : found.path}`,
       Buffer.from(found.description),

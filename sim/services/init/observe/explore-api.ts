@@ -158,7 +158,7 @@ export async function exploreApi(
     method === "DELETE" &&
     !isItem &&
     (procedure !== undefined || routes.some((each) => each.path === path && each.creates !== undefined));
-  // Do not exclude routes that the user's file already has, unless the login is new.
+  // Whether the user's file lacks the route. Routes that it has are never excluded, unless a login is being added.
   const isNew = (route: Route): boolean =>
     given === undefined || (entryOf(route, table) !== undefined && entryOf(route, own) === undefined);
   const hasLogin = (login?.settings ?? login?.headers) !== undefined || given?.hasLogin === true;

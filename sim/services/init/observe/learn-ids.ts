@@ -108,7 +108,7 @@ export async function learnIds(search: IdSearch): Promise<Overrides["ids"]> {
       const relearned = route.body === undefined ? call : await bestOf(route, search.learnBody);
       [best, found] = [isSuccess(call) && !isFurther(relearned, call, next.name) ? call : relearned, own];
     }
-    // Many handlers return 200 even if they find nothing, so require a write, unless none was ever seen (in-memory state).
+    // A 200 may mean that the handler found nothing, so also require a write, unless the program never writes to any store.
     const isIdle =
       route.method !== "GET" && !best.hasWritten && caller.exchanges.some((each) => each.hasWritten);
     if (best !== first && isSuccess(best) && !isIdle) ids[requestOf(route.label)] = found;

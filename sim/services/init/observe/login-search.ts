@@ -10,7 +10,7 @@ import { type Caller, sample, TIMEOUT_MS } from "./caller.ts";
 
 export type Headers = Readonly<Record<string, string>>;
 
-/** The result of the login search. Without `settings` and `headers`, it is the machine file's own login, or none was found. */
+/** The login that was found. If `settings` and `headers` are both unset, the user's existing login applies or none was found. */
 export interface Login {
   readonly settings?: PasswordLoginSettings;
   /** Set if fixed headers, such as an API key, are enough to authenticate. */

@@ -141,7 +141,7 @@ export function diskOf(container: Container, cwd: string, variables: Variables):
     const mount = given.findLast(({ target }) => isIn(target, path));
     if (mount !== undefined) used.add(mount);
     const found = mount === undefined ? inProject(path) : (hostPathOf([mount], path) as string);
-    // A URL prefix such as `/app` looks like a file path, so require further evidence.
+    // A URL prefix such as `/app` looks like a file path, so also require a mount, a telling variable name or a file.
     const isPath =
       mount !== undefined ||
       (isInWorkdir(path) &&

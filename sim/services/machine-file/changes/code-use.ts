@@ -29,7 +29,7 @@ export class CodeUse {
   readonly byOperation = new Map<string, Set<string>>();
   private readonly isOfSetup: (request: PlanOperation) => boolean;
   private modules: Watched[] = [];
-  /** Ids of the functions that one process ran in more than one stretch (a group of overlapping requests). */
+  /** Ids of the functions that one process ran for more than one group of overlapping requests. */
   private readonly repeated = new Set<string>();
   private taken = new Set<string>();
   private operationsTaken = new Set<string>();

@@ -87,7 +87,7 @@ export function keepingHeldPairs<T>(
         const pair = trials.pairs[doneCount++] as TrialPair;
         const ran = use.take();
         if (!hasHeld(result)) return forget(keyOf(subject, catalog, pair));
-        // The result may rely on earlier runs of the same requests, so include the code that those runs executed.
+        // The pair's result may reuse earlier runs of the same requests, so it also depends on the code that those runs executed.
         const named = requestsOfPair(pair).map((id) => operationOf.get(id) ?? "");
         const ofOperations = [...named, ...ran.operations].flatMap((f) => [
           ...(use.byOperation.get(f) ?? []),

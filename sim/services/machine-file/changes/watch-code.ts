@@ -43,7 +43,7 @@ export function watchCode(use: CodeUse): UseWatch {
       if (instance === null || instance.machine.id === CLIENTS) use.shared.add(known.whole);
       use.evaluated({ functions: known.functions, counts, isOver: () => instance?.isOver === true });
     },
-    // A function whose source was read may run where we cannot count it, such as in a database, so treat it as shared code.
+    // Called when a function's source is read. It may then run unobserved, as in a database, so every request depends on it.
     quoted(text) {
       if (quotes.has(text)) return;
       quotes.add(text);

@@ -46,7 +46,7 @@ const isSent = ({ isExcluded, hasNoRequest }: Outcome): boolean =>
 function writesAmong(outcomes: readonly Outcome[]): Outcome[] {
   const isWrite = (each: Outcome): boolean => each.isWrite ?? isWriteKind(each.label);
   const usual = outcomes.filter(isWrite);
-  // If all other writes are excluded, count the sign-up as a write: it masks no failure, and gives the searches something to try.
+  // If all other writes are excluded, count the sign-up as a write: it hides no failure, and leaves something to test.
   const isLeftOut = usual.length > 0 && usual.every(({ isExcluded }) => isExcluded === true);
   const writes = outcomes.filter((each) => isWrite(each) || (isLeftOut && isSignUpKind(each.label)));
   return [...groupBy(writes, ({ label }) => label).values()].map(([first]) => first);

@@ -23,7 +23,7 @@ export function createSharedPorts(primary: ProgramInstance): () => Listen {
   return () => {
     const used = new Set<string>();
     return (at, accept) => {
-      // With port 0, the n-th server of every worker shares the same port.
+      // The n-th server that each worker opens on port 0 shares one port, so a worker's repeated keys get a `+` suffix.
       let key = `${at.address} ${at.port}`;
       while (used.has(key)) key += "+";
       const accepts = ports.get(key)?.accepts ?? new Set();

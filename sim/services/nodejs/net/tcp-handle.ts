@@ -359,7 +359,7 @@ export class TcpHandle extends WritingStream {
 
   private wait(request: Request): void {
     const { connection } = this;
-    // A connection reports `drained` only after `open`, which has not been called if the program never reads.
+    // Open the connection, paused, if the program has never read from it, since it reports `drained` only once open.
     if (connection !== null && !this.isOpen) {
       this.open(connection);
       connection.pause();

@@ -34,7 +34,7 @@ function encoded(text: string, rest: readonly unknown[], usual: string): string 
   return encoding !== null && Buffer.isEncoding(encoding) ? bytes.toString(encoding) : bytes;
 }
 
-/** @param refused a stub module that throws. `fork` and spawning Node.js use it, since they start part of the service. */
+/** Builds a `child_process` module that stubs commands. @param refused a module that throws, used for `fork` and spawning Node.js */
 export function createCommands(instance: ProgramInstance, refused: object): object {
   const outputOf = (command: string, [args]: readonly unknown[]): string | undefined =>
     instance.commands?.([command, ...(Array.isArray(args) ? (args as unknown[]) : [])].join(" "));

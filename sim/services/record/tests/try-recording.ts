@@ -48,7 +48,7 @@ export function withReached(recording: Recording, { seen }: Tried): Recording | 
     : { ...recording, tests: { ...recording.tests, reached: [...reached, ...more] } };
 }
 
-/** If no write works, stubs the shell commands that the program ran, since its tests passed without them. Otherwise undefined. */
+/** If no write works, returns the recording with the program's shell commands stubbed out, as its tests did not need them. */
 export function withCommands(recording: Recording, { seen, workedCount }: Tried): Recording | undefined {
   const [program, ...others] = recording.programs;
   const lines = [...new Set(seen?.commands)].filter((line) => !Object.hasOwn(program.commands, line));

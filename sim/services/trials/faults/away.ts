@@ -85,7 +85,7 @@ class AwayTrials {
       await runner.enterAfterStart(this.pair.before.map(requestOf), async () => {
         await this.takeAway(isControl);
         await runner.site.driver.wait(recoveryMs);
-        // Keep the data that the service stored during startup out of the next rollback.
+        // Discard the changes recorded during startup, so that the next rollback does not undo them.
         await runner.effects.take();
         // Send warm-up requests, since a program may need a request to notice that it must reconnect or exit.
         if (runner.site.isListening())

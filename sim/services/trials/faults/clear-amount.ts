@@ -40,7 +40,7 @@ export async function withClearAmount(survey: Survey, of: Surveyed): Promise<Sur
     for (const size of sizes.has(Math.abs(value)) ? OTHER_AMOUNTS : []) {
       if (ambiguityOf(best) === 0) break;
       const other = await survey.variant(of, { amountField, amount: Math.sign(value) * size });
-      // A small amount may take another branch, such as one without a fee.
+      // Skip an amount that changes a different number of rows. It may have taken another branch, such as one without a fee.
       if (other?.seen.effects.length !== of.seen.effects.length) continue;
       const isAmount = stepsOf(other).some((step) => Math.abs(step) === size);
       if (isAmount && ambiguityOf(other) < ambiguityOf(best)) best = other;

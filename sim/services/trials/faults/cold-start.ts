@@ -70,7 +70,7 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
     // If a setup-only route triggered the initialization, use any operation that calls the same backend.
     const of = ofRoute ?? operations.find((each) => each.calls.some((call) => call.to === to));
     if (of === undefined || once.length === 0 || (next.length === 0 && isHousekeeping !== true)) return [];
-    // Test only the first call of a handshake, but the first and last of a series of statements.
+    // Fail only the first call of a connection handshake, but both the first and the last of a series of statements.
     const chosen = new Set([...once.slice(0, 1), ...(isHousekeeping === true ? [] : once.slice(-1))]);
     return [...chosen].map((call) => {
       const fault = { kind: "cold", backend: backendOf(call), call: call.request.kind } as const;

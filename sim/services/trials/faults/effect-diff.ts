@@ -12,7 +12,7 @@ import { type StuckValue, stuckValuesIn } from "./stuck-values.ts";
 export interface Controls {
   readonly all: Outcome;
   readonly none: Outcome;
-  /** A run without the request that waited as long as `all`. It differs from `none` only when a retry is judged, which waits less. */
+  /** Like `none`, but it waits as long as `all`. The two differ only when checking a retry, for which `none` waits less. */
   readonly beside: Outcome;
   /** The state after each backend call of the fault-free request. */
   readonly steps: readonly Outcome[];
@@ -61,7 +61,7 @@ export interface Judging {
   readonly isControlInDoubt?: boolean;
 }
 
-/** Reduces id placeholders to `new`. They contain a row hash, which would spread one difference to all referencing rows. */
+/** Shortens generated-id placeholders to `new`. They include a row hash, so one changed row would alter all that refer to it. */
 const withoutNames = (text: string): string => text.replaceAll(/"?new [^\s"]+ \d+"?/g, "new");
 
 function contentOf(fields: Fields | null): Fields | null {
@@ -115,8 +115,8 @@ export function diffOf(outcome: Outcome, controls: Controls, judging: Judging): 
   );
   const notes = new Set<string>();
   /**
-   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if it belongs to a
-   * background job from before the request, which the fault may also have hit.
+   * Replaces a row with the expected row if they differ only in a worker's retry metadata. Drops the row if it belongs to a job
+   * from before the request, since the fault may have hit that job too.
    */
   function withoutNotes(row: Left): Left[] {
     for (const other of [...whole, ...none.rows]) {

@@ -45,7 +45,7 @@ export class UsualValues {
       if (isEmpty(item) || usual.includes(item)) return false;
       if (usual.length === 0) return true;
       if (isNumber(item)) return usual.includes(item.includes("-") ? item.replace("-", "") : `-${item}`);
-      // `INV-2` instead of `INV-1` does not indicate a failure, and neither does a new id.
+      // A new value suggests a recorded failure, unless it is an id, a timestamp or a serial number such as `INV-2`.
       return item !== "new" && item !== "a time" && !(hasDigit(item) && usual.some(hasDigit));
     });
   }

@@ -1,7 +1,4 @@
-/**
- * One test run (a trial) that the caller drives step by step, by sending, waiting and observing. Its effects are undone at the
- * end.
- */
+/** One test (a trial) that the caller drives step by step, by sending, waiting and observing. Its changes are then undone. */
 import type { Data } from "../../../engine/contract/history.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { CallPoint } from "../../../campaign/trials/trials.ts";

@@ -139,7 +139,7 @@ class FaultPointList {
     ];
     const place = (fault: TrialPair["fault"], orderCount: number, second = request): ListedPair => {
       const rest: Parameters<typeof listedPair>[1] = {
-        // Double the observed delay, since a polling worker may have just polled.
+        // Wait twice as long as the background work was seen to take, since a polling worker may have just polled.
         settleMs: Math.max(of.settleMs, Math.ceil(2 * lateMs)),
         fault,
         ...(observedWrites.length > 0 && { observedWrites: [...new Set(observedWrites)] }),
@@ -278,7 +278,7 @@ class FaultPointList {
       () => this.runner.site.roleOf(runningInstance()?.machine.id ?? CLIENTS) === "program",
     );
     let isRead = false;
-    // Do not wait before observing: the background work of the request just sent would finish unobserved, and never be undone.
+    // Observe at once. Otherwise the previous request's background work would finish unobserved, and never be undone.
     const seen = await this.observe(of, [request], of.settleMs, { waitsFirst: false }).finally(
       () => (isRead = stop()),
     );

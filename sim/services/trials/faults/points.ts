@@ -47,7 +47,7 @@ export type Fault = keyof typeof FAULTS;
 
 export const endsProcess = (fault: Fault): boolean => ["kill", "kill-before", "sigterm"].includes(fault);
 
-/** False for faults that only change the order or number of deliveries. */
+/** Whether the fault makes something fail, as opposed to only changing the order or number of deliveries. */
 export const breaksSomething = (fault: Fault | null): boolean =>
   fault !== null && !["slow-commit", "slow-worker", "webhook-twice", "webhook-late"].includes(fault);
 

@@ -14,7 +14,7 @@ import { isTime, leavesOf, type RowChange, Variation } from "../outcome.ts";
  */
 const ONLY_PREPARES =
   /\/v1\/(?:checkout\/sessions|payment_intents|tax\/calculations|chat\/completions|embeddings|messages|responses)$|\/v2\/checkout\/orders$/;
-/** Routes that place an order. A shipment or capture has no quantity, so only its route distinguishes it from a notification. */
+/** Matches routes that order something. A shipment or capture has no quantity, so only its route shows that it is an order. */
 const ORDER_ROUTE =
   /\b(?:charge|pay|payment|payout|refund|transfer|capture|debit|withdraw|withdrawal|invoice|subscription|purchase|order|shipment|booking)s?\b/;
 const QUESTION_ROUTE =
@@ -56,7 +56,7 @@ export function placesOrder({ table, after }: RowChange, seen: Observation): boo
   const hasQuantity = [...(after ?? []), ...unparsed].some(
     ([name, value]) => !ID.test(name) && value.split(", ").some((item) => quantity.test(item)),
   );
-  // The call is only a query if it returns a new number, such as a price, or a link or secret that is passed on to the client.
+  // A call is a query and not an order if it returns a new number, such as a price, or a link or secret for the client.
   const told = JSON.stringify(answersOf(seen).map(({ output }) => output));
   const isNews = ([path, value]: [string, unknown]): boolean =>
     !ID.test(path) &&

@@ -48,7 +48,7 @@ export interface KeyUse {
   readonly printed: string;
 }
 
-/** Whether the service really uses the key. Handling all headers alike, or only logging the key, does not count. */
+/** Whether the service really uses the idempotency key. Treating it like any other header, or only logging it, does not count. */
 export function usesKey(
   key: string,
   { seen, isRead, printed }: KeyUse,

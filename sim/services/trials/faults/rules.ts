@@ -7,7 +7,7 @@ import { losesLedgerRow, splitsAmounts, splitsTransfer } from "./split-amounts.t
 import { isSet } from "./stuck-values.ts";
 import type { Damage } from "../../../campaign/trials/trials.ts";
 
-/** The kinds of damage, which select the wording of a finding, each with the class under which reports list it. */
+/** Maps each kind of damage, which selects a finding's wording, to the category under which reports list it. */
 export const DAMAGES = {
   crash: "crash",
   hang: "outage",
@@ -53,7 +53,7 @@ const isVisible = ({ unlikeAll, unlikeNone }: EffectDiff): boolean =>
 /** Whether a call to an external service failed while the program was running and could handle the error. */
 const hasSeenProviderFail = ({ hitsProvider, fault }: Attempt): boolean =>
   hitsProvider && fault !== null && !endsProcess(fault);
-/** Exiting on a disk error is a legitimate design. Writes acknowledged before the exit are still checked. */
+/** Whether the program exited on a disk error. That is a valid design, but writes acknowledged earlier are still checked. */
 const stopsAtDiskError = ({ fault, hit, first }: Attempt): boolean =>
   fault === "error" && hit?.request.protocol === "disk" && first.seen.crash !== null;
 const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && hasAllTables(retry.diff);
@@ -172,7 +172,7 @@ function lacksNeededRow({ missing }: EffectDiff, attempt: Attempt): boolean {
   );
 }
 
-/** Whether a parent row survived the deletion of its children. Orphaned children alone count only as leftovers. */
+/** Whether a parent row survived the deletion of its children. The reverse, orphaned children, does not count here. */
 function isHalfDeleted({ rows, missing }: EffectDiff, attempt: Attempt): boolean {
   const answer = retryOf(attempt);
   const left = storedOf(missing).filter(({ after, isCredential }) => after === null && !isCredential);

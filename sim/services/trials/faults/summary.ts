@@ -53,7 +53,7 @@ function callText({ from, to, request }: Pick<LiveCall, "from" | "to" | "request
   return table === undefined ? `the ${verb}` : `the ${verb === "with" ? "statement" : verb} ${link} ${table}`;
 }
 
-/** The warning omits the call, so that it is the same for all of a request's fault points. Rewording it changes the warning's id. */
+/** Builds a warning's text, which also determines its id. It omits the failed call, so a request gets only one warning. */
 export function warningText(suspect: Suspect, wording: Wording): string {
   const { fault } = suspect.attempt;
   const route = missingRouteIn(suspect.verdict.stage.seen);

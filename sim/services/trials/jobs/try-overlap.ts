@@ -42,7 +42,7 @@ const HOLD_MS_MIN = 200;
 
 const answerOf = ({ answers }: Observation): TrialResponse => answers[0] as TrialResponse;
 
-/** A job is not atomic, so each field may match a different order. Rejecting a request while the job works on its row is allowed. */
+/** Finds damage from a request that overlaps a job. Jobs are not atomic, so each field may match either sequential order. */
 function harmOf(race: Outcome, all: readonly Outcome[]): Harm | null {
   if (race.observation.crash !== null) return { rule: "crash", differences: [] };
   if (!answerOf(race.observation).isAccepted) return null;

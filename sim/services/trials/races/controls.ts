@@ -22,7 +22,7 @@ export interface Controls {
   readonly privateTexts: ReadonlyMap<number, ReadonlySet<unknown>> | null;
   /** All values that clients have sent since the system started. */
   readonly sentValues?: ReadonlySet<unknown>;
-  /** The table fields that the races already found for this request pair have damaged, as named by `placeOf`. */
+  /** The table fields, as named by `placeOf`, that were corrupted by races already found for this pair of requests. */
   readonly blamed?: ReadonlySet<string>;
   /** A randomly incremented number that, over many runs, changes less in this race than in the sequential orders. */
   readonly lostAmount?: Difference | undefined;

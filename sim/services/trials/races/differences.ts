@@ -17,7 +17,7 @@ export interface Difference {
 export const placeOf = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   `${table} ${field ?? ""}`;
 
-/** Such as `accounts.balance`, or only the table if its number of rows differs. */
+/** Names a field for reports, as in `accounts.balance`. Names only the table if its row count is what differs. */
 export const columnName = ({ table, field }: Pick<Difference, "table" | "field">): string =>
   field ? `${table}${table.endsWith("/") ? " " : "."}${field}` : table;
 

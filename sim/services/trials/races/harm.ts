@@ -1,4 +1,4 @@
-/** Describes the damage of a race: its final values versus the sequential ones, what was sent, and the expected rejection. */
+/** Describes a race's damage: its final values versus a sequential run's, the requests sent, and any expected rejection. */
 import { shortened } from "../../../engine/text/shortened.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { asSent } from "../aliases.ts";

@@ -21,7 +21,7 @@ export function exposureOf({ calls }: Steps, other: Steps): number {
   return Math.max(0, ...exposures);
 }
 
-/** Accesses to memory and files are invisible, so requests that use them score at least 2. */
+/** Scores how likely two requests are to race. Memory and file accesses are invisible, so their users score at least 2. */
 function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
   const isUnseen =
     usesMemory || [a, b].some(({ calls, storesLocally }) => calls.length === 0 || storesLocally);

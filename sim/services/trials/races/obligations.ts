@@ -55,7 +55,7 @@ export function readsEveryRowFirst(of: Surveyed, isIgnored: RivalOptions["isIgno
   );
 }
 
-/** Whether `other` can see the row's new state while `of` still has a conflicting call to make. */
+/** Whether `other` can see the row as `of` wrote it, while `of` still has a call to make that conflicts with `other`. */
 function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): boolean {
   const at = of.calls.findIndex((call) => accesses(call, "writes", row));
   const transaction = of.calls[at]?.transaction ?? null;
@@ -140,7 +140,7 @@ class Rivals {
       return survey.allRequests.some(({ f }) => f === LOG_IN)
         ? "no second user could be signed in"
         : undefined;
-    // Fall back to other values, since the first user may already have taken the name in the request.
+    // Send the request as the second user. If that fails, change its values, since the first user may have taken a name.
     const other = { user, owner: user } as const;
     const own = (await survey.variant(of, other)) ?? (await survey.tryVariant(of, { ...other, values: 1 }));
     const isAccepted = own !== null && "choice" in own;
@@ -159,7 +159,7 @@ class Rivals {
     );
   }
 
-  /** Finds another route for the row, such as shipping one order while another is returned. Stages of one order exclude each other. */
+  /** Finds a request to another route that competes for the row, such as shipping one order while another is returned. */
   async forOtherRoute(other: Surveyed): Promise<string | undefined> {
     const { of, row } = this;
     const isBoth: IsRival = (a, b) =>
@@ -272,7 +272,7 @@ class Rivals {
       // Requests can race through different rows: two members who leave one team may each rely on the other staying.
       const sharesResource = referencesOf(rival.request).some((id) => shares.includes(id));
       if (!rival.rows.has(this.row.name) && !(sharesResource && isRival === isOtherUser)) continue;
-      // The repeated steps may have used up what the first request needs.
+      // Resend the first request, since the steps repeated for the competing request may have used up what it needs.
       const first = await survey.variant(kept, {}, rival.before);
       this.isUsedUp ||= first?.rows.has(this.row.name) !== true;
       if (first?.rows.has(this.row.name) !== true) continue;

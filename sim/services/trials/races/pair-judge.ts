@@ -47,7 +47,7 @@ export class PairJudge {
   private readonly keys: ExpiringKeys;
   /** The table fields that the failures so far have damaged. */
   private readonly blamed = new Set<string>();
-  /** The key patterns for which requests have already been repeated up to a limit. */
+  /** The key patterns of counters whose limit has already been measured by repeating requests. */
   private readonly counted = new Set<string>();
   private readonly random: RandomFields;
   private readonly amounts: RandomAmounts;
@@ -119,7 +119,7 @@ export class PairJudge {
     return true;
   }
 
-  /** @returns false if the rerun's statuses differ from the first run's */
+  /** Reruns a sequential order to learn which values are random. @returns false if its statuses differ from the first run's */
   private async rerun(name: string): Promise<boolean> {
     const requests = name.split(",").map(Number);
     const first = await this.runs.sequence(...requests);

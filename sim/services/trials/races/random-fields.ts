@@ -15,7 +15,7 @@ import {
 
 const nameOf = (table: string, key: string, field: string | null): string => `${table}\n${key}\n${field}`;
 
-/** Strips the row hash from id placeholders, since it changes with any random field of that row. */
+/** Splits a field's values, without the row hash in id placeholders, which changes with any random field of that row. */
 const valuesOf = (text: string): string[] => text.replaceAll(GENERATED, "new").split(", ").sort();
 
 export class RandomFields {

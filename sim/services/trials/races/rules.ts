@@ -124,7 +124,7 @@ function doubleGrant(race: Outcome, controls: Controls) {
   return controls.orders.every(refusesOne) ? grantIn(race, controls) : null;
 }
 
-/** Detects a duplicate value, unless a lost or repeated effect explains it, or only the clock keeps the values distinct. */
+/** Detects a value given out twice, unless a lost or repeated write explains it, or only the clock keeps such values distinct. */
 function duplicateValue(race: Outcome, controls: Controls) {
   const { inOneSecond, reruns = [] } = controls;
   const orders = [
@@ -262,7 +262,7 @@ function otherState(race: Outcome, controls: Controls) {
   return { difference, isVisible: isRead || keepsSession(race, controls) };
 }
 
-/** Whether a login that should be rejected left a session. The session table is the one that the other request reads first. */
+/** Whether a login that should be rejected left a session. We take the first table that the other request reads to hold sessions. */
 function keepsSession(race: Outcome, controls: Controls): boolean {
   const reads = race.observation.calls.filter((call) => call.from !== CLIENTS && namesIn(call, "reads")[0]);
   const lookups = answersIn(race).flatMap(

@@ -63,7 +63,7 @@ export class Cluster {
     }
     await runner.effects.take();
     runner.isFresh = false;
-    // Load a recorded test's state only after all instances have started, so that they have the same data in memory.
+    // Load a recorded test's state only after all instances have started, so that they all hold the same data in memory.
     if (before[0]?.f === LOAD_STATE) return runner.enter(before);
     for (const request of before.slice(checkpoint.length)) await this.write(request, 0, runner.setupSettleMs);
   }

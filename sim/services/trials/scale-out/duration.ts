@@ -26,7 +26,7 @@ export interface Duration {
 
 /** How long after the request to check the difference again. Each time is a little after a common TTL. */
 const LOOKS_MS = [1, 6, 35, 65, 150, 360, 660, 960].map((seconds) => seconds * 1000);
-/** Fewer times than `LOOKS_MS`, for checks that each need a restart. */
+/** A shorter version of `LOOKS_MS`, for differences that need a restart before each check. */
 const FEW_LOOKS_MS = [6000, 360_000];
 
 /** Measures how long a difference lasts. Returns null if it cannot be reproduced. */

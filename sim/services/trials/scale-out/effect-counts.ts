@@ -58,7 +58,7 @@ function marksIn(row: Effect["row"], marks: Marks): { values: string[]; names: s
   return { values, names: [...new Set(values.map((value) => marks.get(value) as string))].sort() };
 }
 
-/** Identifies a push to a client by its structure and the request data that it contains. */
+/** Returns a key for a message pushed to a client, from its structure and the request data that it contains. */
 export function pushName({ table, row }: Effect, marks: Marks): string {
   return JSON.stringify([
     table,
@@ -67,7 +67,7 @@ export function pushName({ table, row }: Effect, marks: Marks): string {
   ]);
 }
 
-/** @param isShown whether clients can see a field. Hidden fields may legitimately count the attempts of all instances */
+/** Counts new rows and numeric changes. @param isShown whether clients see a field; hidden ones may count each instance's attempts */
 export function countEffects(
   effects: readonly Effect[],
   marks: Marks,

@@ -1,4 +1,4 @@
-/** Sends writes, lets timers and schedules fire, and counts their effects on the written data. */
+/** Sends writes, lets timers and scheduled jobs run, and counts how often those jobs act on the written data. */
 import type { Effect } from "../../stores/effect.ts";
 import { type TriedPair, UNTESTED } from "../results.ts";
 import type { Size } from "../site.ts";

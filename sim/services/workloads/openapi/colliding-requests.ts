@@ -113,7 +113,7 @@ class ResourceSetup {
     }
   }
 
-  /** @returns the existing resources that the accepted request referred to, or null if the service rejected every style */
+  /** Creates a resource. @returns the existing resources that the request referred to, or null if every attempt was rejected */
   private async create(route: Route, user: 1 | 2, seed: number): Promise<Resource[] | null> {
     const choice = { ...USUAL_CHOICE, user, owner: user, values: SETUP_VALUES + seed, amount: CAPACITY };
     for (const style of STYLES.keys()) {

@@ -151,7 +151,7 @@ export class KnownIds {
       const isOwnOnly = route.method === "DELETE" || all.some(({ creator }) => creator !== undefined);
       const targets = isOwnOnly ? own : live;
       const candidates = isTarget ? targets.slice(0, CONTENDED) : live.slice(-CANDIDATES_MAX);
-      // Rank each resource independently, so that the choice stays the same when shrinking removes other resources.
+      // Give each resource its own random rank, so that the choice is stable when a failing run is shrunk.
       const rank = (each: Resource): number =>
         draw.at(label).uniform(each.creator ?? String(idOf(each, name)));
       const resource =

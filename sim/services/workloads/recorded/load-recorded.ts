@@ -106,7 +106,7 @@ export async function loadRecorded(
   });
   const operations = operationsOf(steps);
   const first = baselines.get(variants[0]) as Baseline;
-  // Drop rejected signed-out operations. A repeated sign-up was never recorded, and creating the first admin works only once.
+  // Drop anonymous users' operations that were rejected. They may work only once, like creating the first admin.
   for (const [f, same] of operations)
     if (same[0].account === VISITOR && refusalOf(same, first) && operations.size > 1) operations.delete(f);
   const sentOnce = new Map(

@@ -94,7 +94,7 @@ export interface RequestsFile {
   readonly notes: readonly string[];
 }
 
-/** Routes of the service that are known from outside the recording. A recording only adds to them. */
+/** The service's routes that are known from other sources than the recording, which can only add to them. */
 export interface Known {
   /** The routes that can be called, because they have a known body or need none. */
   readonly callable?: readonly Route[];

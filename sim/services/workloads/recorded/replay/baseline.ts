@@ -37,7 +37,7 @@ export interface Baseline {
   /** The labels of requests that got no response. Of consecutive ones, as during a restart, only the first is listed. */
   readonly unanswered: readonly string[];
   readonly doubtfulLinks: DoubtfulLinks | null;
-  /** The recorded requests that fail when each table uses a different id range. */
+  /** The recorded requests that fail when each table has its own id range, so their ids may have matched only by chance. */
   readonly unconfirmed?: ConfirmedLinks["unconfirmed"];
   /** The error from signing in a second time, if that failed. */
   readonly secondSignIn: string | undefined;
@@ -249,7 +249,7 @@ async function learnToRepeat(
       !each.isRead && !isDeletion(each) && !sources.has(each.step.name) && each.kind !== template.kind,
   );
   if (template.isRead) {
-    // After a form submission, the new resource's id appears only in a list, so the list read needs that write first.
+    // Find the write that this list read depends on. After a form submission, the new id appears only in a list.
     const nouns = new Set([
       ...nounsOf(template.step),
       ...linksTo(template, service).flatMap(({ path }) =>

@@ -110,7 +110,7 @@ export class Checkpoints implements RecordedSession {
     return null;
   }
 
-  /** Returns the states to send `f` in. An independent read tries the state with the most rows first, for fuller lists. */
+  /** Returns the stored states in which to send `f`. A read that needs no earlier ids first tries the state with the most rows. */
   statesOf(f: string): (readonly PlanOperation[])[] {
     const own = this.byName.get(f);
     if (own === undefined) return [this.signedInState()];

@@ -20,7 +20,7 @@ export type Behaviours = ReadonlyMap<
 /** Replays the steps once, on a newly started system. */
 type Observe = (steps: readonly RecordedStep[]) => Promise<Behaviours>;
 
-/** Kept low because each replay boots the service. */
+/** The most replays to try. It is low because each replay starts the service. */
 const REPLAYS_MAX = 8;
 const DEPTH_MAX = 2;
 

@@ -167,7 +167,7 @@ export class LinkFinder {
   /** Scores how well a response value fits a request field. A score below 1 means that it does not fit. */
   private scoreOf({ place, content, recorded = "" }: Slot, step: RecordedStep, offer: Offer): number {
     const { name, path, value } = offer;
-    // Values other than small numbers (which have a fallback) are not equal by chance, so an earlier match can be trusted.
+    // Trust an earlier match for the same recorded value, unless it is a small number, which may be equal by chance.
     const isUnique =
       content.kind === "find" && content.fallback === undefined && offer.step.account === step.account;
     if (isUnique && this.found.get(content.number) === linkText({ step: offer.step.name, path }))
@@ -197,7 +197,7 @@ export class LinkFinder {
         Number(offer.step.isSignIn) -
         2 * Number(path[0] === "cookie");
       if (isToken) return isOfAccount || !offer.step.isSignIn ? GOOD_FIT * Number(isWanted) + 2 + bonus : 0;
-      // A token may have any name, such as `id`.
+      // Also accept any opaque value from the sign-in's response, since a token may have any name, such as `id`.
       const isOfSignIn = isOfAccount && offer.step.isSignIn && !isRead(offer.step) && path[0] === "body";
       return isOfSignIn && OPAQUE.test(String(value)) ? 2 - path.length / 20 : 0;
     }

@@ -77,7 +77,7 @@ export class RequestBuilder {
     return before.flatMap(({ id }) => this.created.get(id) ?? []);
   }
 
-  /** Chooses which user's response to `source` a request uses. A page that only supplies a token is always the sender's own. */
+  /** Chooses whose response to `source` a request takes its ids from. For a page that only supplies a token, it is the sender's. */
   holderOf(source: Template, { user, owner, resource }: RequestChoice): Holder {
     return linksTo(source, this.service).length === 0 ? { owner: user, resource: 0 } : { owner, resource };
   }

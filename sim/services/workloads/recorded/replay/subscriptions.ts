@@ -37,8 +37,8 @@ function connectionOf(step: RecordedStep): string {
 }
 
 /**
- * Attaches earlier subscriptions to each message. A listener gets those before the last write (later ones may unsubscribe), and
- * moves after them.
+ * Attaches earlier subscriptions to each socket message. A listener gets only those before the last write, since later ones may
+ * unsubscribe, and is moved after them.
  */
 export function withSubscriptions(steps: readonly RecordedStep[], names: readonly string[]): RecordedStep[] {
   const lastWriteAt = steps.findLastIndex((step) => !isRead(step) && !names.includes(step.name));

@@ -116,7 +116,7 @@ export function templateOf(step: RecordedStep): Template {
   const counts = new Map<string, number>();
   visit(step, (content, place) => {
     const field = place.part === "path" ? "id" : place.name || "value";
-    // Give constant ids keys of their own. Plans saved by older versions lack them, and the other keys must not be renumbered.
+    // Key constant ids separately, so that the other fields keep the numbering that plans saved by older versions rely on.
     const isApart = content.kind === "literal" && isNumeric(content.value) && isNamedLikeId(field);
     const name = isApart ? `constant ${field}` : field;
     counts.set(name, (counts.get(name) ?? 0) + 1);

@@ -77,7 +77,7 @@ export function createTrialClient(
     const template = service.templates.get(operations.get(f)?.step.name ?? f);
     if (template === undefined) throw new Error(`the recording has no request "${f}"`);
     if (isSetup) restorers.set(id, saveSessions());
-    // The stored state is rolled back after each experiment, so only setup requests may update the session.
+    // `$as` names another account to send as. Only setup requests update the session, since tests are rolled back.
     const sender = fieldsOf(input)["$as"];
     const own = typeof sender === "string" ? sentBy(template, sender, service) : template;
     const sent = await user.send(own, withRecordedValues(template, fieldsOf(input) as Input), caller, {

@@ -24,7 +24,7 @@ export function withoutSuperseded(
   const lastSessions = new Map(all.map(({ step, session }) => [formOf(step), session]));
   const linked = new Set<string>();
   const senders = new Set<string>();
-  /** The `record` runs whose earlier writes or reads are kept: a write may need any earlier write, and a login a read's cookie. */
+  /** The recording sessions whose earlier writes or reads are kept: a write may need earlier writes, a login a read's cookie. */
   const [needWrites, needReads] = [new Set<number>(), new Set<number>()];
   const kept = new Set<Attributed>();
   for (const { exchange, step, session } of all.toReversed()) {

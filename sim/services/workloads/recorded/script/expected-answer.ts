@@ -30,7 +30,7 @@ function signalsOf(body: Fields): [string, unknown][] {
   });
 }
 
-/** @param mayStay whether a field name or path segment is safe to write to the script */
+/** Derives the expected response. @param mayStay whether a field name or path segment is safe to write to the script */
 export function expectedOf(
   { request, reply }: RecordedExchange,
   isSignIn: boolean,

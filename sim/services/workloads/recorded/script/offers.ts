@@ -126,7 +126,7 @@ export function fitOf(place: Place, request: HttpRequest, offer: Offer): number 
 export const namesResource = ({ part, name }: Place): boolean =>
   part === "path" || ID_NAME.test(name) || ROLE.test(name);
 
-/** Whether the field's name leaves the resource type open. */
+/** Whether the field could refer to any type of resource, as a path segment or a field named `id` can. */
 export const takesAnyKind = ({ part, name }: Place): boolean =>
   part === "path" || ROLE.test(name) || /^_?ids?$/i.test(name);
 

@@ -24,7 +24,7 @@ export function sampleNumber(value: string | number): string {
 const MOMENT = /^(?=.)(\d{4}-\d\d-\d\d)?(?:(^|[T ])(\d\d?:\d\d)(:\d\d(?:\.\d+)?)?(Z|[+-]\d\d:?\d\d)?)?$/;
 /** Dates before the recording are moved to 1990, early enough to be an adult's birthday. */
 const PAST = Date.UTC(1990, 0, 1);
-/** All other dates are moved this many years past both the recording and the start of a run. */
+/** Dates from the recording's day onward are moved this many years past both the recording and the start of a run. */
 const YEARS_AHEAD = 4;
 const DAY_MS = 86_400_000;
 const [FIRST_MINUTE, MINUTES] = [9 * 60, 8 * 60];

@@ -130,7 +130,7 @@ export function isCall({ method, response, resourceType = "", headers }: Recorde
   if (isOnSocket(method)) return true;
   const type = response?.headers.findLast(([name]) => name === "content-type")?.[1] ?? "";
   if (!/^https?:$/.test(url.protocol) || !/^(?:GET|POST|PUT|PATCH|DELETE)$/.test(method)) return false;
-  // Drop 301, 307 and 308 redirects, since the same request follows them.
+  // Drop protocol upgrades, polling and CDN requests. Also drop 301, 307 and 308 redirects, as the same request follows them.
   if (
     [101, 301, 307, 308].includes(response?.status ?? 0) ||
     [SOCKET_POLLING, OF_A_CDN].some((each) => each.test(url.pathname))

@@ -426,7 +426,7 @@ function otherWritesAmong(
   for (const step of steps.filter((each) => !each.isSignIn && !isRead(each))) {
     if (step.onlyIfStored === true) {
       const form = `${step.status} ${formOf(step)}`;
-      // Skip a rejected write that needs its own variable, so that users are not asked to supply an expired token.
+      // Skip a rejected write that needs an extra environment variable, so that users are not asked for an expired token.
       const needsVariable = placeholdersIn(step).some((text) => text.startsWith("env.") && !used.has(text));
       if (rejections.has(form) || needsVariable) continue;
       rejections.add(form);

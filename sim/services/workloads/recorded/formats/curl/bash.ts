@@ -420,7 +420,7 @@ class Bash {
     if (name === "[" || name === "test") return testOf(name === "[" ? args.slice(0, -1) : args);
     if (name === "read") return state.readLine(args, this.transcript.output);
     if (name === "break" || name === "continue" || name === "return") state.jump = name;
-    // Ignore a certain `exit` with an error code: it usually means that a variable is missing, which the replay will request.
+    // Ignore an unconditional failing `exit`. It usually means that a variable is missing, which the replay will ask for.
     else if (name === "exit") state.jump = (first ?? "0") === "0" || state.doubtCount > 0 ? name : undefined;
     else if (name === "trap" && args.includes("EXIT")) this.onExit = { text: first ?? "", place: this.place };
     else if (name === "shift") state.args &&= state.args.slice(Number(first ?? 1));
