@@ -36,7 +36,7 @@ import { parametersOf, SMALL_WORLD, THRESHOLDS, TIMINGS, refuses } from "./adapt
 import { STATES } from "./adapter/cache-states.ts";
 import { loadFuzzEntry, needsFuzzEntry } from "./workload/api/fuzz-entry.ts";
 import { cacheWorkload } from "./workload/index.ts";
-import { isJoining } from "./adapter/incarnation.ts";
+import { clockBoundsOf, isJoining } from "./adapter/incarnation.ts";
 import { withLeadership } from "./adapter/leadership.ts";
 import { BACKGROUND, createMessageNamer, ownKindOf } from "./adapter/message-names.ts";
 import { reportsStatus } from "./adapter/cache-status.ts";
@@ -123,6 +123,7 @@ export function createCacheSystem(
       queuesByKey: protocol === "redis",
       hasOneDeadline: protocol === "redis",
     }),
+    clockBoundsOf: (plan) => clockBoundsOf(plan, policyOf(plan, choice)),
     tellsRecovery: true,
     countHits,
     meterExpiry,

@@ -37,7 +37,7 @@ import { replyTo } from "../replication/policy-bodies.ts";
 import type { Found, Policy, PolicyNode, PolicyPromise } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
 import { buryByFill } from "./bury.ts";
-import { NODE_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
+import { NODE_PROMISES, STANDARD_FEATURES, tombstoneClockBounds } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 import { keyText } from "../base/key-names.ts";
 import { isValue } from "../storage/store/stored-value.ts";
@@ -65,6 +65,7 @@ export const asyncPrimary: Policy = {
       "converge; with a write-ahead log it may crash as well, even all at once, if it is back before it is suspected and its " +
       "disk keeps what it synced",
     lossMax: 0.02,
+    clockBounds: tombstoneClockBounds,
     // Recovery waits for health checks, which move the primary role twice: away from the unresponsive node, and later back to it.
     recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,

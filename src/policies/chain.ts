@@ -14,7 +14,7 @@ import { createProbes } from "./chain/probes.ts";
 import { createReplica } from "./chain/replica.ts";
 import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
-import { REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
+import { REGISTER_PROMISES, STANDARD_FEATURES, tombstoneClockBounds } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
 
 export const chain: Policy = {
@@ -37,6 +37,7 @@ export const chain: Policy = {
       "a key takes no writes while one of its replicas is down, cut off or catching up; nothing is lost while a majority " +
       "of them keeps its data; removing a member that is cut off needs monotonic clocks whose rates are right within 20 %",
     lossMax: 0.01,
+    clockBounds: tombstoneClockBounds,
     // Recovery can take one retry interval: a replica that comes back has lost its lease, and its latest lease request may just
     // have failed.
     recoveryMs: ({ timing }) => timing.retryMs,

@@ -1,4 +1,4 @@
-import type { Policy, PolicyPromise } from "./policy.ts";
+import type { FaultBudget, Policy, PolicyPromise } from "./policy.ts";
 
 /** Guarantees that do not depend on the consistency model. */
 export const NODE_PROMISES: readonly PolicyPromise[] = [
@@ -27,6 +27,15 @@ export const REGISTER_PROMISES: readonly PolicyPromise[] = [
   ...NODE_PROMISES,
 ];
 
+/**
+ * The bounds of every policy that removes tombstones. With absolute TTLs, a tombstone's grace period ends by the wall clock, so a
+ * clock that is far ahead may remove it while an older write is still in flight.
+ */
+export const tombstoneClockBounds: NonNullable<FaultBudget["clockBounds"]> = ({ timing, ttlMode }) => ({
+  driftPpm: 200_000,
+  ...(ttlMode === "absolute" && { extraSkewMs: timing.graceMs / 8 }),
+});
+
 /** The faults that a leaderless policy tolerates if it needs any majority of a key's replicas. */
 export const MAJORITY_BUDGET: Policy["faultBudget"] = {
   summary:
@@ -35,6 +44,7 @@ export const MAJORITY_BUDGET: Policy["faultBudget"] = {
     "number of crashes at once, if the disks keep what they synced: a replica whose disk is lost or damaged is one " +
     "of the minority until it has caught up",
   lossMax: 0.15,
+  clockBounds: tombstoneClockBounds,
   // No failover is needed, because any quorum can serve immediately.
   recoveryMs: () => 0,
   ownersLost: (replication) => Math.ceil(replication / 2) - 1,

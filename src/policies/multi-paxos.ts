@@ -18,7 +18,7 @@ import { ELECTION_TIMEOUT } from "./multi-paxos/group.ts";
 import { STALLED_AFTER } from "./multi-paxos/stalls.ts";
 import { Groups } from "./multi-paxos/groups.ts";
 import { MULTI_PAXOS_PARTS, type MultiPaxosParts } from "./multi-paxos/parts.ts";
-import { REGISTER_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
+import { REGISTER_PROMISES, STANDARD_FEATURES, tombstoneClockBounds } from "./guarantees.ts";
 import { REPLICAS_REACH, type Reach } from "./reach.ts";
 import { createChanges, foundIn } from "./register/changes.ts";
 
@@ -71,6 +71,10 @@ export const multiPaxos: Policy = {
       "delay below an eighth of the tombstone grace period (7.5 min); with a write-ahead log, any number of crashes at once, " +
       "if the disks keep what they synced; with reads=lease, clocks whose rates are wrong by 10 % at most",
     lossMax: 0.05,
+    clockBounds: (settings) => ({
+      ...tombstoneClockBounds(settings),
+      ...(leaseMsOf(settings.parameters) > 0 && { driftPpm: 100_000 }),
+    }),
     failoverMs: 600,
     // The longest time to replace a leader. Followers replace a silent leader after the election timeout. A slow leader takes
     // longer: it renews its lease until the followers decide that it has stalled, and then that lease must expire.

@@ -76,6 +76,19 @@ export interface FaultBudget {
   readonly waitsForUndecidedChange?: boolean;
   /** How long operations may fail while a lost replica is replaced. For information. */
   readonly failoverMs?: number;
+  /**
+   * The clock errors beyond which the guarantees no longer hold, for example because a lease may then outlast its grant. Default:
+   * no bounds, so a wrong clock may only make values expire early or late.
+   */
+  readonly clockBounds?: (settings: PolicySettings & { readonly ttlMode: TtlMode }) => ClockBounds;
+}
+
+/** The clock errors that a policy tolerates. An omitted field means any error. */
+interface ClockBounds {
+  /** How much further apart than the option `clockSkewMs` wall clocks may be. */
+  readonly extraSkewMs?: number;
+  /** How much too fast or too slow a clock may run, in parts per million. */
+  readonly driftPpm?: number;
 }
 
 /** The settings that a policy's time bounds may depend on. */

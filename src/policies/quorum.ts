@@ -26,7 +26,7 @@ import { HEDGE } from "../replication/quorum/hedging.ts";
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { Policy, PolicyPromise } from "./policy.ts";
 import { createQuorum } from "./quorum-node.ts";
-import { NODE_PROMISES, STANDARD_FEATURES } from "./guarantees.ts";
+import { NODE_PROMISES, STANDARD_FEATURES, tombstoneClockBounds } from "./guarantees.ts";
 import { QUORUM_REACH } from "./reach.ts";
 
 /** Guarantees that hold for any R and W. */
@@ -78,6 +78,7 @@ export const quorum: Policy = {
       "is at least that many if R + W > N; clocks within their band; with a write-ahead log, any number of crashes at once, " +
       "if the disks keep what they synced",
     lossMax: 0.15,
+    clockBounds: tombstoneClockBounds,
     // No failover is needed, because any quorum can serve immediately.
     recoveryMs: () => 0,
     ownersLost: (replication, parameters = {}) => {

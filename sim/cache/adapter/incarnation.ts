@@ -2,11 +2,13 @@
 import {
   createAbsoluteTtlClock,
   createRelativeTtlClock,
+  DEFAULT_HEALTH,
   DEFAULT_TIMING,
   type Policy,
   slowestRate,
   type TtlMode,
 } from "../../../src/index.ts";
+import type { ClockBounds } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import { servingTiming, settingsOf } from "./cache-settings.ts";
@@ -34,6 +36,22 @@ export interface Incarnation {
   readonly hasNear: boolean;
   /** Whether the node has a write-ahead log. */
   readonly isKept: boolean;
+}
+
+/** The clock errors that the policy tolerates in this plan. Undefined if it does not support clock faults at all. */
+export function clockBoundsOf(plan: Plan, policy: Policy): ClockBounds | undefined {
+  if (policy.supports?.clockFaults === false) return undefined;
+  const { health, parameters } = settingsOf(plan, policy);
+  const defaults = (policy.parameters ?? []).map(
+    (each) => [each.name, each.usualFor(plan.cluster.replication)] as const,
+  );
+  const bounds = policy.faultBudget.clockBounds?.({
+    timing: { ...DEFAULT_TIMING, ...plan.timing },
+    health: { ...DEFAULT_HEALTH, ...health },
+    parameters: { ...Object.fromEntries(defaults), ...parameters },
+    ttlMode: ttlModeOf(plan, policy),
+  });
+  return bounds ?? {};
 }
 
 export function incarnationOf(machine: MachineEnv, plan: Plan, policy: Policy): Incarnation {

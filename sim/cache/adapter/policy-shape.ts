@@ -38,6 +38,7 @@ const policySchema = z.looseObject({
     ownersLost: aFunction,
     recoveryMs: aFunction.optional(),
     changeMs: aFunction.optional(),
+    clockBounds: aFunction.optional(),
     waitsForUndecidedChange: z.boolean().optional(),
     needs: z.enum(NEEDS).optional(),
     failoverMs: z.number().min(0).optional(),

@@ -14,7 +14,7 @@ export const noOutdatedHit = defineInvariant({
     "Even after a loss of data, no get returns a value that was replaced or deleted. A miss is allowed.",
   isUnconditional: true,
   holdsAfterDataLoss: true,
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   evidence({ plan, history, disks }) {
     const fromUs = 1000 * (plan.overBudget?.forgettingFromMs ?? 0);
     const reads = history.filter(

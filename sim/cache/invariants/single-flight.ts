@@ -26,7 +26,7 @@ export const singleFlight = defineInvariant({
   looksInside: true,
   isPrefixClosed: true,
   // A node treats a key as absent once the grace period is over on its own clock, so the key can change without a write.
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   summary: "No machine runs two loads of one key at the same time if callers could share one.",
   check(run) {
     if (run.loads.length === 0) return [];

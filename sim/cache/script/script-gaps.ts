@@ -2,7 +2,7 @@
 import type { Policy } from "../../../src/index.ts";
 import { type Gap, untested } from "../../campaign/script/script-gaps.ts";
 import type { Operation } from "../../engine/contract/history.ts";
-import { clocksBeyondSkew } from "../../engine/plan/clock-band.ts";
+import { exceedsClockBounds, expiryErrorUs } from "../../engine/plan/clock-band.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { isBeyondRegister } from "./register-view.ts";
 
@@ -10,7 +10,8 @@ import { isBeyondRegister } from "./register-view.ts";
 export function gapsOf({ record, evidence }: Outcome, unreadable: string | null, policy: Policy): Gap[] {
   const { plan, history } = record;
   const hasLostData = plan.overBudget?.forgettingFromMs !== undefined;
-  const areClocksOff = clocksBeyondSkew(plan) !== null;
+  const areClocksOff = exceedsClockBounds(plan, record.clockBounds);
+  const errorMs = expiryErrorUs(plan) / 1000;
   const gaps: Gap[] = [];
   if (unreadable) {
     // A policy such as `naive` does not guarantee that calls succeed again after a fault.
@@ -31,7 +32,12 @@ export function gapsOf({ record, evidence }: Outcome, unreadable: string | null,
     });
   if (areClocksOff)
     gaps.push({
-      unchecked: "guarantees that rely on clocks, because the skew exceeded the option clockSkewMs",
+      unchecked:
+        "guarantees that rely on clocks, because the clocks were further off than the policy tolerates",
+    });
+  else if (errorMs > 0)
+    gaps.push({
+      unchecked: `expiry within ${errorMs} ms of a value's TTL, because the skew exceeded the option clockSkewMs`,
     });
   const isLinearizable = evidence?.guarantees.some(({ name }) => name === "linearizable") === true;
   if (!isLinearizable && history.some(isBeyondRegister))

@@ -1,11 +1,12 @@
 /** Builds the history of a script's run. Each call becomes one operation for each key that it accesses. */
 import type { KeyPage, ListOptions } from "../../../src/operations/key-listing.ts";
+import { expiryAllowanceUs } from "../../engine/check/operation-times.ts";
 import { runningBest } from "../../engine/check/register/running-best.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { KeyCommand } from "../../engine/contract/key-command.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { groupBy, memoized, type Mutable } from "../../engine/kernel/collections.ts";
-import { clockDriftPpmMax } from "../../engine/plan/clock-band.ts";
+import { clockDriftPpmMax, expiryErrorUs } from "../../engine/plan/clock-band.ts";
 import { possibleWrites } from "../specification/commands.ts";
 import { stepsOf } from "../specification/key-steps.ts";
 import { isRead } from "../specification/search-order.ts";
@@ -48,9 +49,10 @@ export function scriptHistory(
   const nearUs = Math.ceil((nearMs * 1000) / (1 - clockDriftPpmMax(plan.faults) / 1e6));
   const history = calls.flatMap((call) => operationsOf(call, written, nearUs));
   if (history.some(({ f }) => f === "countKeys")) unchecked.add("the results of countKeys()");
+  const allowanceUs = expiryAllowanceUs({ plan, clockErrorUs: expiryErrorUs(plan) });
   for (const operations of groupBy(history, ({ key }) => key).values()) {
     allowForConcurrentWrites(operations);
-    addRegisterView(operations, 2000 * (plan.clockSkewMs ?? 0));
+    addRegisterView(operations, allowanceUs);
   }
   return history;
 }

@@ -20,6 +20,8 @@ export interface Step<Command = KeyCommand> {
 export interface KeyContext {
   /** How early a value may expire because of clock skew. */
   readonly allowanceUs: number;
+  /** How long after its TTL a value may still be served, because clocks were wrong. */
+  readonly lateUs: number;
   /** Whether an expired value must stay missing once a client has missed it. With clock skew or touches, it can reappear. */
   readonly isExpiryFinal: boolean;
   readonly isEvictionFinal: boolean;
@@ -173,7 +175,7 @@ function write(
     tags: [],
     writtenUs: step.fromUs,
     expiresFromUs: step.fromUs + Math.floor(ttl.minMs * 1000) - context.allowanceUs,
-    expiresByUs: step.startedByUs + Math.ceil(ttl.maxMs * 1000),
+    expiresByUs: step.startedByUs + Math.ceil(ttl.maxMs * 1000) + context.lateUs,
     staleUs: (ttl.staleMs ?? 0) * 1000,
     isLoaded: false,
     isGone: false,
@@ -208,7 +210,10 @@ function touch(state: KeyState, step: Step, context: KeyContext, { ttlMs }: Comm
     amended(state, {
       version: null,
       expiresFromUs: Math.max(expiresFromUs, sureUs - staleUs),
-      expiresByUs: Math.max(expiresByUs, step.startedByUs + Math.ceil(ttlMs * 1000) - staleUs),
+      expiresByUs: Math.max(
+        expiresByUs,
+        step.startedByUs + Math.ceil(ttlMs * 1000) + context.lateUs - staleUs,
+      ),
     }),
   ];
 }

@@ -45,7 +45,7 @@ const overlap = (a: Step, b: Step): boolean => a.fromUs <= b.untilUs && b.fromUs
 
 export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): KeyContext {
   const { evictionAfter, ordersLoads } = storeEventsOf(run);
-  const { plan } = run;
+  const { plan, clockErrorUs = 0 } = run;
   // The run's tolerance for early expiry includes the random TTL jitter. Leave the jitter out here, because each command's TTL
   // bounds already include it.
   const isForJitter =
@@ -53,7 +53,7 @@ export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): 
     plan.application?.staleMs === undefined &&
     plan.cluster.ttlMode !== "relative" &&
     run.keyEvents !== undefined;
-  const allowanceUs = expiryAllowanceUs(isForJitter ? { plan } : run);
+  const allowanceUs = expiryAllowanceUs(isForJitter ? { plan, clockErrorUs } : run);
   const ofType = <Type extends KeyCommand["type"]>(type: Type) =>
     steps.filter((step): step is Step<Extract<KeyCommand, { type: Type }>> => step.command.type === type);
   const touches = ofType("touch");
@@ -67,6 +67,7 @@ export function contextOf(run: RunRecord, key: string, steps: readonly Step[]): 
     );
   return {
     allowanceUs,
+    lateUs: clockErrorUs,
     isExpiryFinal: allowanceUs === 0 && touches.length === 0,
     // An evicted value stays gone, unless the plan runs earlier releases, in which it could return from another replica.
     isEvictionFinal: plan.releases === undefined,

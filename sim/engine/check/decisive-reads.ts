@@ -47,7 +47,7 @@ export function countOperations(operations: readonly Operation[], isWaived: IsWa
   return { checked: operations.length - waived, waived };
 }
 
-function classifyReads({ history, plan }: RunRecord): DecisiveReads {
+function classifyReads({ history, plan, clockErrorUs = 0 }: RunRecord): DecisiveReads {
   const reads: DecisiveReads = {
     hits: [],
     ofWrittenKey: [],
@@ -71,7 +71,7 @@ function classifyReads({ history, plan }: RunRecord): DecisiveReads {
       if (result !== "ok") continue;
       if (kind === "set") {
         writtenUs = Math.min(writtenUs, returnUs);
-        expiredUs = Math.min(expiredUs, returnUs + ttlUs(operation));
+        expiredUs = Math.min(expiredUs, returnUs + ttlUs(operation) + clockErrorUs);
       }
       if (kind === "delete" && callUs >= writtenUs) deletedUs = Math.min(deletedUs, returnUs);
       if (kind !== "get") continue;

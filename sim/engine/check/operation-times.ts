@@ -56,6 +56,7 @@ export function expiresFromUs(write: RegisterOperation, allowanceUs: number): nu
 export function expiryAllowanceUs({
   plan,
   expiryAllowanceUs: asRunUs,
-}: Pick<RunRecord, "plan" | "expiryAllowanceUs">): number {
-  return asRunUs ?? Math.round(2 * (plan.clockSkewMs ?? 0) * 1000);
+  clockErrorUs = 0,
+}: Pick<RunRecord, "plan" | "expiryAllowanceUs" | "clockErrorUs">): number {
+  return (asRunUs ?? Math.round(2 * (plan.clockSkewMs ?? 0) * 1000)) + clockErrorUs;
 }

@@ -176,6 +176,10 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly standalone?: readonly string[] | undefined;
   /** By how many microseconds a value may expire early, as measured in this run. Omitted if the plan's `clockSkewMs` determines it. */
   readonly expiryAllowanceUs?: number;
+  /** By how many more microseconds a value may expire early or late, because clocks were further off than the plan declares. */
+  readonly clockErrorUs?: number;
+  /** The clock errors that the system tolerates. Omitted if it tolerates only those that the plan declares. */
+  readonly clockBounds?: ClockBounds | undefined;
   /** The calls of loaders, in the order in which they began. */
   readonly loads: readonly Load[];
   /** What machines have reported about stored keys, such as evictions, in time order. Left out for real processes. */
@@ -350,6 +354,13 @@ export interface Evidence {
   readonly needsReports?: true | undefined;
 }
 
+/** The clock errors that a system tolerates. An omitted field means any error. */
+export interface ClockBounds {
+  /** How much wider than the plan's `clockSkewMs` the band of the wall clocks may be. */
+  readonly extraSkewMs?: number;
+  readonly driftPpm?: number;
+}
+
 /** Whether an operation is among an invariant's `exemptOperations`, or ended after the guarantee did. */
 export type IsWaived = (operation: Operation) => boolean;
 
@@ -359,8 +370,11 @@ export interface Invariant {
   readonly summary: string;
   /** True if a violation is a failure even if the system under test does not guarantee this invariant. */
   readonly isUnconditional?: boolean;
-  /** True if the invariant can be guaranteed only while clocks are as accurate as the plan says. */
-  readonly dependsOnClocks?: boolean;
+  /**
+   * True if the invariant can be guaranteed only while clocks are as accurate as the plan says. With `indirectly`, it is waived
+   * only beyond the `clockBounds` of the system, and its check allows for `clockErrorUs` where a value may have expired.
+   */
+  readonly dependsOnClocks?: boolean | "indirectly";
   /** True if the invariant must hold even after more replicas have lost their data than the fault budget allows. */
   readonly holdsAfterDataLoss?: boolean;
   /** True if the invariant can be guaranteed only while the network delivers enough retransmissions. */

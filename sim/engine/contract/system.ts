@@ -5,7 +5,7 @@ import type { Range } from "../world/quantities/quantity-text.ts";
 import type { MachineEnv, NetworkPort } from "../world/machines/machine-env.ts";
 import type { CallSink } from "./call.ts";
 import type { Extras, Host } from "./host.ts";
-import type { Invariant, Recovery, RoundTrips, RunRecord, Violation } from "./invariant.ts";
+import type { ClockBounds, Invariant, Recovery, RoundTrips, RunRecord, Violation } from "./invariant.ts";
 import type { BootOptions, MessageRole } from "./memory.ts";
 import type { Plan } from "./plan.ts";
 import type { Programs } from "./programs.ts";
@@ -122,6 +122,8 @@ interface Checking {
    * from the operation's call.
    */
   recoveryOf?(plan: Plan): Recovery | undefined;
+  /** The clock errors that the plan's policy or variant tolerates. By default, it tolerates only those that the plan declares. */
+  clockBoundsOf?(plan: Plan): ClockBounds | undefined;
   /**
    * The machines without which a key's operations cannot succeed, for a policy or variant that declares `needs: "primary"`.
    * Default: the key's first replica.

@@ -1,6 +1,7 @@
 import { type Fault, kindOfFault } from "../world/faults/index.ts";
 import type { ClockFault, FaultWindow } from "../world/faults/fault-kind.ts";
 import { wholeMicros } from "../world/quantities/quantity-text.ts";
+import type { ClockBounds } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
 import { pushTo } from "../kernel/collections.ts";
 
@@ -124,4 +125,29 @@ export function clocksBeyondSkew({
   const bandMs = clockBandMs(faults, excusedStepMsOf(cluster, clockSkewMs));
   if (bandMs <= clockSkewMs) return null;
   return `clocks are further apart than the plan says (a band of ${bandMs} ms, clockSkewMs ${clockSkewMs})`;
+}
+
+/** Whether the plan's clock faults exceed what a system tolerates. Without `bounds`, it tolerates what the plan declares. */
+export function exceedsClockBounds(plan: Plan, bounds?: ClockBounds): boolean {
+  if (bounds === undefined)
+    return plan.overBudget?.clocksFromMs !== undefined || clocksBeyondSkew(plan) !== null;
+  const { faults, cluster, clockSkewMs = 0 } = plan;
+  const { extraSkewMs = Infinity, driftPpm = Infinity } = bounds;
+  const bandMs = clockBandMs(faults, excusedStepMsOf(cluster, clockSkewMs));
+  return bandMs > clockSkewMs + extraSkewMs || clockDriftPpmMax(faults) > driftPpm;
+}
+
+/**
+ * How far the plan's clock faults can move the expiry of a value, or 0 if they stay within what the plan declares. The errors of
+ * all faults add up, because a node may shorten the TTLs of its values each time that its clock is set back.
+ */
+export function expiryErrorUs(plan: Plan): number {
+  if (clocksBeyondSkew(plan) === null) return 0;
+  let errorUs = 0;
+  for (const fault of plan.faults) {
+    const { aheadUs = 0, ppm = 0 } = kindOfFault(fault).clockFault?.(fault) ?? {};
+    if (plan.cluster.ttlMode !== "relative") errorUs += Math.abs(aheadUs);
+    errorUs += Math.ceil((Math.abs(ppm) * (fault.endMs - fault.startMs)) / 1000);
+  }
+  return errorUs;
 }

@@ -32,7 +32,7 @@ export function expectedViolations({ systems, invariants }: Registry, isStrict: 
 
 /**
  * Returns a function that says why a violation of this plan is expected, as a phrase to follow "expected: ", or null if it is a
- * failure. A hand-edited plan may skew clocks beyond its declared bound, which waives the guarantees that depend on clocks.
+ * failure.
  */
 export function reasonOf(
   registry: Registry,
@@ -40,20 +40,19 @@ export function reasonOf(
   isStrict: boolean,
 ): (violation: Violation) => string | null {
   const isExpected = expectedViolations(registry, isStrict);
-  const beyondSkew = isStrict ? null : clocksBeyondSkew(plan);
+  const beyondSkew = plan.overBudget?.forgettingFromMs === undefined ? clocksBeyondSkew(plan) : null;
   return ({ invariant, endedBy }) => {
     // A regression demands its invariant, even if the policy no longer guarantees it.
     if (plan.regression?.expected === "passes" && plan.regression.invariant === invariant) return null;
-    if (isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) {
-      if (endedBy === undefined) return "the policy does not guarantee this";
-      if (endedBy === REAL_TIME)
-        return "with real processes, other load on this computer can violate this invariant";
-      if (endedBy === OVER_BUDGET) return "the faults exceed the budget on which this guarantee relies";
-      return endedBy === LOSSY_NETWORK
-        ? lossText(registry, plan)
-        : `the policy guarantees this only until "${endedBy}", and that happened`;
-    }
-    return registry.invariants.find(({ name }) => name === invariant)?.dependsOnClocks ? beyondSkew : null;
+    if (!isExpected(plan.policy, invariant, plan.cluster.replication, endedBy !== undefined)) return null;
+    if (endedBy === undefined) return "the policy does not guarantee this";
+    if (endedBy === REAL_TIME)
+      return "with real processes, other load on this computer can violate this invariant";
+    if (endedBy === OVER_BUDGET)
+      return beyondSkew ?? "the faults exceed the budget on which this guarantee relies";
+    return endedBy === LOSSY_NETWORK
+      ? lossText(registry, plan)
+      : `the policy guarantees this only until "${endedBy}", and that happened`;
   };
 }
 

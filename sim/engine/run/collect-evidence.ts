@@ -4,7 +4,7 @@ import type { Evidence, Invariant, RunRecord } from "../contract/invariant.ts";
 import { parseSubject, promisesOf } from "../contract/subject-text.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
 import { compareTexts } from "../kernel/collections.ts";
-import { clocksBeyondSkew } from "../plan/clock-band.ts";
+import { expiryErrorUs } from "../plan/clock-band.ts";
 import { waiversIn } from "./judge.ts";
 import { hasTrigger } from "./missed-faults.ts";
 import type { RunOptions } from "./run-options.ts";
@@ -22,10 +22,10 @@ export function collectEvidence(
 ): RunEvidence {
   const promised = guarantees === undefined ? [] : promisedIn(record, guarantees);
   const waiverOf = waiversIn(record, guarantees);
-  const areClocksOff = clocksBeyondSkew(record.plan) !== null;
+  const clockErrorUs = expiryErrorUs(record.plan);
+  const checked = clockErrorUs === 0 ? record : { ...record, clockErrorUs };
   function waivedFromUs(invariant: Invariant): number {
     if (required.includes(invariant.name)) return Infinity;
-    if (areClocksOff && invariant.dependsOnClocks === true) return 0;
     return waiverOf(invariant)?.fromUs ?? Infinity;
   }
   return {
@@ -37,7 +37,7 @@ export function collectEvidence(
       )
       .map((invariant) => ({
         name: invariant.name,
-        ...evidenceOf(invariant, record, waivedFromUs(invariant)),
+        ...evidenceOf(invariant, checked, waivedFromUs(invariant)),
       }))
       .sort((a, b) => compareTexts(a.name, b.name)),
     ...(plannedFaults > 0 && { faults: faultEvidence(record, plannedFaults) }),

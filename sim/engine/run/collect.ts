@@ -142,6 +142,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
       plan.cluster.replication,
       system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees.parameters)?.parameters,
     ),
+    clockBounds: system.clockBoundsOf?.(plan),
     recovery: system.recoveryOf?.(plan),
     failoverMs: guarantees?.faultBudget?.failoverMs,
     roundTrips: guarantees?.roundTrips,

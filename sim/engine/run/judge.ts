@@ -3,13 +3,15 @@ import { endedPromises, promiseEndUs } from "../contract/conditional-promises.ts
 import type { History, Operation } from "../contract/history.ts";
 import type { Invariant, RunRecord, Violation } from "../contract/invariant.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
+import { expiryErrorUs } from "../plan/clock-band.ts";
 import { claimsUntil } from "../world/machines/claims.ts";
 import { OVER_BUDGET, waivedFromUs } from "./over-budget.ts";
 import { isBeyondLossBudget, LOSSY_NETWORK } from "./loss-budget.ts";
 
 /**
  * Checks every invariant. A guarantee can end during a run, for example when the faults exceed their budget. Its violations are
- * then marked `endedBy`, unless the history before that moment already violates it.
+ * then marked `endedBy`, unless the history before that moment already violates it. If clocks are further off than the
+ * plan declares, the same mark goes on violations that an early or late expiry explains.
  */
 export function judge(
   record: RunRecord,
@@ -20,10 +22,13 @@ export function judge(
   const waiverOf = waiversIn(record, guarantees);
   function violationsOf(invariant: Invariant): readonly Violation[] {
     const violations = asRecorded(invariant.check(record), history);
-    const waiver = violations.length === 0 ? null : waiverOf(invariant);
-    if (waiver === null) return violations;
-    const { endedBy, fromUs } = waiver;
-    const broken = fromUs === 0 ? [] : asRecorded(invariant.check(recordUntil(record, fromUs)), history);
+    if (violations.length === 0) return violations;
+    const waiver = waiverOf(invariant);
+    const clockErrorUs = invariant.dependsOnClocks === "indirectly" ? expiryErrorUs(record.plan) : 0;
+    if (waiver === null && clockErrorUs === 0) return violations;
+    const { endedBy = OVER_BUDGET, fromUs = Infinity } = waiver ?? {};
+    const owed = { ...(waiver === null ? record : recordUntil(record, fromUs)), clockErrorUs };
+    const broken = fromUs === 0 ? [] : asRecorded(invariant.check(owed), history);
     return broken.length > 0 ? broken : violations.map((violation) => ({ ...violation, endedBy }));
   }
   return withSharedViews(history, () => invariants.flatMap(violationsOf));
@@ -37,14 +42,15 @@ interface Waiver {
 
 /** @returns a function that gives the reason and time at which a guarantee ended in this run, or null if it never did */
 export function waiversIn(
-  { plan, excuses = [] }: RunRecord,
+  record: RunRecord,
   guarantees: SubjectGuarantees | undefined,
 ): (invariant: Invariant) => Waiver | null {
+  const { plan, excuses = [] } = record;
   const endedByOf = endedPromises(guarantees, new Set(excuses.map(({ probe }) => probe)));
   const isLossy = isBeyondLossBudget(plan, guarantees);
   return (invariant) => {
     if (isLossy && invariant.dependsOnDelivery === true) return { endedBy: LOSSY_NETWORK, fromUs: 0 };
-    const waivedUs = waivedFromUs(plan, invariant);
+    const waivedUs = waivedFromUs(record, invariant);
     const endedBy = endedByOf(invariant.name) ?? (waivedUs < Infinity ? OVER_BUDGET : undefined);
     if (endedBy === undefined) return null;
     if (guarantees === undefined || invariant.isPrefixClosed !== true) return { endedBy, fromUs: 0 };

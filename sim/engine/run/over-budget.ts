@@ -1,5 +1,7 @@
-import type { Invariant } from "../contract/invariant.ts";
+import type { Invariant, RunRecord } from "../contract/invariant.ts";
 import type { Plan } from "../contract/plan.ts";
+import { exceedsClockBounds } from "../plan/clock-band.ts";
+import { kindOfFault } from "../world/faults/index.ts";
 
 /**
  * The value of a violation's `endedBy` field when the guarantee no longer applied, because the run had more faults than the
@@ -8,13 +10,19 @@ import type { Plan } from "../contract/plan.ts";
 export const OVER_BUDGET = "fault-budget";
 
 /** The time from which an invariant is waived because the faults exceed the budget, or Infinity if it never is. */
-export function waivedFromUs({ overBudget = {} }: Plan, invariant: Invariant): number {
-  const { forgettingFromMs = Infinity, clocksFromMs = Infinity } = overBudget;
-  const fromMs = Math.min(
-    invariant.holdsAfterDataLoss === true ? Infinity : forgettingFromMs,
-    invariant.dependsOnClocks === true ? clocksFromMs : Infinity,
+export function waivedFromUs({ plan, clockBounds }: RunRecord, invariant: Invariant): number {
+  const { forgettingFromMs = Infinity } = plan.overBudget ?? {};
+  const { holdsAfterDataLoss = false, dependsOnClocks = false } = invariant;
+  const firstClockFaultMs = plan.faults.reduce(
+    (ms, fault) => (kindOfFault(fault).clockFault === undefined ? ms : Math.min(ms, fault.startMs)),
+    Infinity,
   );
-  return Math.round(fromMs * 1000);
+  const areClocksOff =
+    dependsOnClocks !== false &&
+    firstClockFaultMs < Infinity &&
+    (exceedsClockBounds(plan, clockBounds) || (dependsOnClocks === true && exceedsClockBounds(plan)));
+  const clocksFromMs = areClocksOff ? (plan.overBudget?.clocksFromMs ?? firstClockFaultMs) : Infinity;
+  return Math.round(Math.min(holdsAfterDataLoss ? Infinity : forgettingFromMs, clocksFromMs) * 1000);
 }
 
 export function isWithinBudget({ overBudget = {} }: Plan, nowUs: number): boolean {

@@ -1,4 +1,14 @@
 import { describe, expect, test } from "vitest";
+import type { Policy } from "../../../src/index.ts";
+import { abd } from "../../../src/policies/abd.ts";
+import { multiPaxos } from "../../../src/policies/multi-paxos.ts";
+import { clockBoundsOf } from "../../../sim/cache/adapter/incarnation.ts";
+import { linearizable } from "../../../sim/engine/check/invariants/linearizable.ts";
+import { noExpiredHit } from "../../../sim/engine/check/invariants/no-expired-hit.ts";
+import type { ClockBounds } from "../../../sim/engine/contract/invariant.ts";
+import type { SubjectGuarantees } from "../../../sim/engine/contract/system.ts";
+import { judge } from "../../../sim/engine/run/judge.ts";
+import { defined } from "../../support/defined.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
 import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Fault } from "../../../sim/engine/world/faults/index.ts";
@@ -111,36 +121,91 @@ describe("a plan whose actual clock skew exceeds its clockSkewMs", () => {
     expect(await why(plan, true)()).toEqual([["no-expired-hit", null]]);
   });
 
-  test("still enforces all invariants that do not depend on clocks", () => {
-    const reason = reasonOf({ systems, invariants }, plan, false);
-    const owed = invariants.filter(({ name: invariant }) => {
-      return reason({ invariant, key: null, summary: "", operations: [], notes: [] }) === null;
-    });
-    expect(owed.map(({ name }) => name)).toEqual([
-      "no-thin-air",
-      "hot-keys-survive",
-      "spread-over-zones",
-      "members-agree",
-      "loads-are-stored",
-      "near-copies",
-      "outside-copies",
-      "increments",
-      "exclusive-locks",
-      "pipeline-order",
-      "atomic-transactions",
-      "operations-end",
-      "audit-complete",
-      "health-follows-history",
-      "statistics-add-up",
-      "bounds",
-      "no-leftovers",
-      "no-contradiction",
-      "commits-agree",
-      "one-leader-per-term",
-      "no-needless-waits",
-      "no-needless-messages",
-      "excuses",
-      "no-unhandled-rejection",
+  test.each([
+    [true, "fault-budget"],
+    [false, undefined],
+  ])(
+    "marks a violation of an invariant whose dependsOnClocks is %s with %s",
+    async (dependsOnClocks, mark) => {
+      const { record } = (await replayCache(plan)).outcome;
+      const violations = judge(record, [{ ...noExpiredHit, dependsOnClocks }], undefined);
+      expect(violations.map(({ endedBy }) => endedBy)).toEqual([mark]);
+    },
+  );
+
+  test("does not excuse a hit that is later than the clock error explains", async () => {
+    const { record } = (await replayCache(plan)).outcome;
+    const endedByAt = (ms: number) => {
+      const history = record.history.map((each) =>
+        each.kind === "get" ? { ...each, callUs: ms * 1000, returnUs: ms * 1000 + 10_000 } : each,
+      );
+      return judge({ ...record, history }, [noExpiredHit], undefined).map(({ endedBy }) => endedBy);
+    };
+    // The TTL is 500 ms, and the reader's clock is 100 ms behind.
+    const lastMs = defined(record.history[0]).returnUs / 1000 + 600;
+    expect([endedByAt(lastMs), endedByAt(lastMs + 1)]).toEqual([["fault-budget"], [undefined]]);
+  });
+
+  test("does not excuse a miss that is earlier than the clock error explains", async () => {
+    const { record } = (await replayCache(plan)).outcome;
+    const endedByAt = (ms: number) => {
+      const history = record.history.map((each) =>
+        each.kind === "get" ? { ...each, value: null, callUs: ms * 1000 - 1, returnUs: ms * 1000 } : each,
+      );
+      return judge({ ...record, history }, [linearizable], undefined).map(({ endedBy }) => endedBy);
+    };
+    // The write begins at 10 ms. Twice the declared skew and the clock error allow a miss 140 ms before its TTL ends.
+    expect([endedByAt(371), endedByAt(369)]).toEqual([["fault-budget"], [undefined]]);
+  });
+});
+
+describe("a stale read under a clock fault", () => {
+  const step = off(["n2", -5000]);
+  const drift = (ppm: number): Fault[] => [
+    { kind: "clock-drift", startMs: 0, endMs: 3000, machine: "n2", ppm },
+  ];
+  const declaring = (bounds: ClockBounds): Policy => ({
+    ...abd,
+    faultBudget: { ...abd.faultBudget, clockBounds: () => bounds },
+  });
+  const set = (id: string, atMs: number) => ({
+    id,
+    client: "c1",
+    atMs,
+    f: "set",
+    key: "k",
+    input: { value: id, ttlMs: 60_000 },
+  });
+  const operations = [
+    set("old", 10),
+    set("new", 100),
+    { id: "get", client: "c2", atMs: 200, f: "get", key: "k" },
+  ];
+
+  test.each<[string, boolean, Fault[], Policy, string?]>([
+    ["a step, without declared bounds", false, step, declaring({})],
+    ["a step, with a bound on drift only", false, step, declaring({ driftPpm: 0 })],
+    ["a step within the bound on skew", false, step, declaring({ extraSkewMs: 5000 })],
+    ["a step beyond the bound on skew", true, step, declaring({ extraSkewMs: 4999 })],
+    ["a step, without support for clock faults", true, step, { ...abd, supports: { clockFaults: false } }],
+    ["a step of 5 s under abd", false, step, abd],
+    ["a step of 8 minutes under abd", true, off(["n2", 480_000]), abd],
+    ["15 % of drift under multi-paxos", false, drift(150_000), multiPaxos],
+    ["10 % of drift with its leases", false, drift(100_000), multiPaxos, "multi-paxos(reads=lease)"],
+    ["15 % of drift with its leases", true, drift(150_000), multiPaxos, "multi-paxos(reads=lease)"],
+    [
+      "a step that begins after the read",
+      false,
+      [{ ...defined(step[0]), startMs: 1000 }],
+      declaring({ extraSkewMs: 0 }),
+    ],
+  ])("%s: excused is %s", async (_, isExcused, faults, policy, name = policy.name) => {
+    const { record } = (await replayCache(cachePlan({ operations }))).outcome;
+    const plan = { ...record.plan, faults, policy: name };
+    const history = record.history.map((each) => (each.kind === "get" ? { ...each, value: "old" } : each));
+    const stale = { ...record, plan, history, clockBounds: clockBoundsOf(plan, policy) };
+    expect(judge(stale, [linearizable], policy as SubjectGuarantees).map(({ endedBy }) => endedBy)).toEqual([
+      isExcused ? "fault-budget" : undefined,
     ]);
   });
 });

@@ -28,7 +28,7 @@ import { defineInvariant, checkKeys, type Counterexample } from "../counterexamp
 export const acknowledgedWritesSurvive = defineInvariant({
   name: "acknowledged-writes-survive",
   evidence: countingReads("finalAfterWrite"),
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   summary:
     "Once the system has settled, every acknowledged write can be read, unless deleted, expired or replaced.",
   check(run) {

@@ -36,7 +36,7 @@ export function createLinearizable({ misses = "strict" }: LinearizableOptions = 
   return defineInvariant({
     name: "linearizable",
     evidence: countingReads("ofWrittenKey"),
-    dependsOnClocks: true,
+    dependsOnClocks: "indirectly",
     isPrefixClosed: true,
     decidedBy: "history",
     implies: [

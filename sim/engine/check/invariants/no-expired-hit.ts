@@ -33,7 +33,7 @@ export function createNoExpiredHit({ copies }: NoExpiredHitOptions = {}): Invari
     name: "no-expired-hit",
     evidence: countingReads("afterExpiry"),
     holdsAfterDataLoss: true,
-    dependsOnClocks: true,
+    dependsOnClocks: "indirectly",
     isPrefixClosed: true,
     summary: "No get returns a value after its time to live has certainly passed.",
     check(run) {
@@ -45,7 +45,7 @@ export function createNoExpiredHit({ copies }: NoExpiredHitOptions = {}): Invari
         for (const read of [...operations, ...copiesRead.filter((copy) => copy.key === key)]) {
           if (read.kind !== "get" || read.result !== "ok" || read.value === null) continue;
           const write = writes.get(read.value);
-          if (write === undefined || read.callUs <= usedUntilUs(write)) continue;
+          if (write === undefined || read.callUs <= usedUntilUs(write) + (run.clockErrorUs ?? 0)) continue;
           if (read.f === copies && copies !== undefined && !hasOutlived(read, write, run)) continue;
           if (first === null || compareByTime(read, first.read) < 0) first = { write, read };
         }

@@ -18,7 +18,7 @@ export const noResurrection = defineInvariant({
   evidence: countingReads("afterDelete"),
   summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
   // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   check: ({ history }) =>
     checkKeys(history, (operations, key) => {
       const deletes = operations.filter(({ kind, result }) => kind === "delete" && result === "ok");

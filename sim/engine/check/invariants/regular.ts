@@ -36,7 +36,7 @@ export const regular = defineInvariant({
   isPrefixClosed: true,
   decidedBy: "history",
   evidence: countingReads("ofWrittenKey"),
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   implies: ["read-your-writes", "monotonic-writes", "no-thin-air", "no-resurrection"],
   summary:
     "No get returns a value older than the last write acknowledged before it began, nor one never written.",

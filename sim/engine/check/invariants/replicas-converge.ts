@@ -33,7 +33,7 @@ export const replicasConverge = defineInvariant({
   evidence: countComparedKeys,
   isAtRest: true,
   looksInside: true,
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   dependsOnDelivery: true,
   summary: "Once all faults are over, the replicas of each key converge.",
   check(run) {

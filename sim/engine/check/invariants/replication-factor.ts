@@ -17,7 +17,7 @@ export const replicationFactor = defineInvariant({
   evidence: (run, isWaived) => countOperations(survivingWrites(run), isWaived),
   isAtRest: true,
   looksInside: true,
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   summary: "When the run ends, every key that has a value has its full number of replicas.",
   check(run) {
     const holders = holdersByKey(run);

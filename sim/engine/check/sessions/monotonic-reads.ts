@@ -18,7 +18,7 @@ export const monotonicReads = defineInvariant({
   summary: "No client reads a value that is older than one it has already read from the same key.",
   // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a tombstone's grace period has
   // ended.
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   check: ({ history }) => keySessions(history).flatMap((key) => findReversal(key) ?? []),
 });
 

@@ -24,7 +24,7 @@ export const readYourWrites = defineInvariant({
   summary: "No client reads a value that is older than its own write to the key.",
   // Wrong clocks can break this invariant, because each machine uses its own clock to decide when a tombstone's grace period has
   // ended.
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   check: ({ history }) => keySessions(history).flatMap((key) => findStaleRead(key) ?? []),
 });
 

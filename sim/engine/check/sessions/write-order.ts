@@ -89,7 +89,7 @@ export const monotonicWrites = defineInvariant({
   evidence: countingReads("finalAfterRewrite"),
   summary: "Once the system has settled, no key holds a value that its own writer later overwrote.",
   // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   check: (run) =>
     findReversedWrites(
       run,
@@ -109,7 +109,7 @@ export const writesFollowReads = defineInvariant({
   evidence: countingReads("finalAfterReadAndWrite"),
   summary: "Once the system has settled, no key holds a value that a client read and then overwrote.",
   // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
-  dependsOnClocks: true,
+  dependsOnClocks: "indirectly",
   check: (run) =>
     findReversedWrites(
       run,
