@@ -141,7 +141,7 @@ export class Origins {
     this.correct();
     this.ended = calls;
     const { origin, request } = first;
-    // After a login, a library sends the query that it connected for. After a query, it may send any waiting caller's query.
+    // Keep the origin after a database login, since its query follows. After a query, any waiting caller's may be next.
     this.enter(origin, request.isHousekeeping === true || origin.stack.length === 0 ? origin : UNKNOWN);
   }
 

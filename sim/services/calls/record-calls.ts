@@ -110,7 +110,7 @@ export function recordCalls(
   let order = 0;
   const origins = new Origins({
     kernel,
-    // Race and fault experiments create their operations at run time, with labels that start with the client id and `#`.
+    // Operations that race and fault tests create at run time are recognized by their label: the client id and `#`.
     isOperation: (label) =>
       operations.has(label) || (clients.size > 0 && clients.has(label.split("#", 1)[0] as string)),
     hasUserCode: (machine) => !withoutUserCode.has(machine),
@@ -157,7 +157,7 @@ export function recordCalls(
       const socket = hiddenOf<object>(opened.session, "socket");
       const others = (recording.streams.get(socket) ?? []).filter(({ destroyed }) => !destroyed);
       recording.streams.set(socket, [...others, opened]);
-      // Trust only a stack, because a library may open the streams of all callers that were waiting for the session at once.
+      // Treat the origin as certain only if it comes from a stack, since a library may open many callers' streams at once.
       const found = origins.here();
       recording.requests.set(opened, found.evidence === "stack" ? { ...found, evidence: "certain" } : found);
     }

@@ -220,7 +220,7 @@ export class EffectWatcher {
       const own = net.filter(({ store }) => this.stores[store] === each);
       each.version = NaN;
       each.store.undo(own);
-      // Add the original effects back, so that they cancel the reverse changes that the store will report.
+      // Queue the undone changes again, so that they cancel out the reverse changes that the store will report.
       each.unreported = each.unreported.concat(own);
     });
     return touched.every(({ error }) => error === null);

@@ -11,7 +11,7 @@ import { describeCalls } from "./described-calls.ts";
 import { stepLines } from "./render-calls.ts";
 import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
 
-/** Only a thrown error marks the cause as certain, because suspicious call patterns also occur in correct runs. */
+/** Explains a violation. Its cause counts as certain only if an error was thrown, since correct runs show odd patterns too. */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {
   const own = ownStoryOf(violation);
   if (violation.steps !== undefined || violation.source !== undefined) return own;

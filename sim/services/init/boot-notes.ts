@@ -85,7 +85,7 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
     else if (standsFor !== undefined)
       yield `${name} is a stub for ${standsFor}: write the responses that your program needs`;
     if (leftOut !== undefined && !leftOut.includes(NEEDS.pglite.packages[0])) continue;
-    // Warn even if the machine file already had this backend: an earlier `init` may have run where Redis was unavailable.
+    // Warn even if the user's file already had this substitute: an earlier `init` may have run where Redis was unavailable.
     if (runsOnCache(backend))
       yield `${name} is cache(), which cannot show ${HIDDEN_BY["cache()"]}. ${howToUse("redis")}`;
     else if (backend.isGiven !== true && runsOnPglite(backend))

@@ -17,7 +17,7 @@ const namesOrigin = ({ refusals }: Api): boolean =>
 
 function isRefusedForOrigin(api: Api): boolean {
   const { refusals, recorded, login, count } = api;
-  // A recording worked at the program's original URL, so if it now mostly fails, suspect the URL even if no error says so.
+  // If recorded requests now mostly fail, suspect the changed URL even if no error says so, since they worked at the old one.
   const isRecordingRefused =
     recorded !== undefined && (login?.problem !== undefined || 2 * refusals.length > count);
   return isRecordingRefused || namesOrigin(api);

@@ -9,7 +9,7 @@ import type { Surveyor } from "./surveyor.ts";
 const SHARE = 0.3;
 /** Stop listing races when only this share of the time budget is left, so that there is time to search the pairs found so far. */
 const SEARCH_SHARE = 0.25;
-/** With a real database, ending the survey and searching one pair take about this long. A short budget reserves it too. */
+/** The least time to reserve for testing. With a real database, finishing the listing and testing one pair take this long. */
 const SEARCH_MS_MIN = 10_000;
 /** After this fraction of the time budget, the first round of race testing stops probing routes as soon as it has one to test. */
 const FIRST_STAGE_SHARE = 0.1;
@@ -38,7 +38,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       ...options,
       isOutOfTime: () => endsEarly || leftMs() < Math.max(SEARCH_SHARE * limitMs, SEARCH_MS_MIN),
       *choose(operations, survey) {
-        // Save a halved share up front, so that the next command tries fewer operations if this one runs out of time.
+        // Save half of the time allowance in advance, so that the next command tries fewer operations if this one runs out.
         writeEntry(key, { done, share: share / 2, limitMs } satisfies Progress);
         const reservedMs = (1 - share) * leftMs();
         for (const [source, f] of operations) {
@@ -54,7 +54,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
         }
       },
     });
-    // If the listing was cut short, keep the halved share, so that the next command takes fewer operations and can finish.
+    // Save progress only if the listing finished. Otherwise the halved time share saved earlier lets the next command finish.
     if (!catalogs.some(({ isCut }) => isCut))
       writeEntry(
         key,

@@ -70,7 +70,7 @@ export function withPairFinder(
     const lacksPairs = latest !== undefined && !options?.onlyFirstPairs && isFirstStage(latest.found);
     if (latest === undefined || lacksPairs || (listsRaces && !latest.listsRaces)) {
       const keyOf = (withRaces: boolean): EntryKey => ["survey", name, withRaces, generated?.key];
-      // Reuse a stored result for races if there is one, since it also lists the fault injection points.
+      // Reuse a saved list that includes races even if they are not needed, since it also has the fault injection points.
       const withRaces = listsRaces || hasCachedRuns(deployment, keyOf(true));
       const found = await surveyed(
         {

@@ -32,7 +32,7 @@ export interface StartOptions {
   readonly identity?: MachineIdentity | undefined;
   readonly output: Output;
   readonly onWrite?: ProgramInstance["onWrite"];
-  /** Default: true. */
+  /** Whether an idle program may skip its polling timers. Default: true. */
   readonly sleepsWhenIdle?: boolean;
   /** Called once, when the program ends. The machine must then stop this instance immediately. */
   readonly ended: (ending: Ending) => void;

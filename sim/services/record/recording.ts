@@ -135,7 +135,7 @@ export function recordingOf(
   };
 }
 
-/** Merges in an earlier recording. The newer state wins, since it fits the newer code. The older one fills in what was unused now. */
+/** Merges in an earlier recording. The newer data wins, as it fits the newer code; the older fills in what is missing. */
 export function withEarlier(
   now: Recording,
   earlier: Recording | undefined,

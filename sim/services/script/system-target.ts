@@ -131,7 +131,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
       world.machine(name).bootDueUs <= kernel.nowUs &&
       portCountOf(world, name) >= (portCounts.get(name) ?? 0) &&
       !programs.isStarting(name);
-    /** Whether a restarted program is usable at once. On a slow network, the script may still hold connections to the old process. */
+    /** Whether a restarted machine is usable at once: it runs no backend, and no client is still connected to its old process. */
     const isWarm = (name: string): boolean =>
       !backends.includes(name) && !world.sockets.hasDeadConnection(world.machine(CLIENTS), name);
     async function waitForMachines(limitUs: number): Promise<string[]> {

@@ -78,7 +78,7 @@ function storyIn(
   return found === undefined ? {} : { story: { ...ownStoryOf(found), summary: found.summary } };
 }
 
-/** @param last the result of the confirmation run, or of the search if none was needed. Null if the confirmation was stopped. */
+/** Picks a pair's warning. @param last the result of the confirmation run if any, else of the search; null if it was stopped */
 export function warningOf(
   { scenario }: Pick<TrialCatalog, "scenario">,
   { suspicion }: PairResult,
@@ -132,7 +132,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   }
 
   function runPlan(plan: Plan, afterPair?: RunOptions["afterPair"]): Promise<Outcome> {
-    // Report progress after each pair, because the time budget can end a campaign only once something is done.
+    // Report progress after each request pair, because the time budget can stop a run only once it has some result.
     let doneCount = 0;
     const show = (): void =>
       control.show(slot, {
@@ -183,7 +183,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
 
   const isOver = (): boolean => wasStopped || (task.failsFast === true && failedSeeds.length > 0);
   try {
-    // If the campaign may end early, interrupt the search to confirm each new suspect, at the cost of booting the system again.
+    // If the run may end early, stop searching to confirm each new suspected bug, although that costs another startup.
     const goesOn = (result: PairResult): boolean => task.mayEndEarly !== true || !isNew(result);
     for (let first = nextSeed(); first <= seeds.last && !isOver(); first = nextSeed()) {
       const results: PairResult[] = [];
@@ -231,7 +231,7 @@ function pairTally(
   const { orderCount: orders, faults = [] } =
     (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
   const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);
-  // Match by cause, because a search records details only for the first warning of each cause.
+  // Find the warning's details by its cause, because only the first warning with each cause has them.
   const story = storyIn(confirmed ?? search, (each) => each.cause === (cause ?? warning));
   const rows = catalog.scenario === PARTIAL_FAILURES ? faults : races;
   const counts = {

@@ -24,7 +24,7 @@ const isStatus = (value: unknown): boolean =>
   typeof value === "boolean" ||
   (typeof value === "string" && /^(?:[a-z_]+|[A-Z_]+)$/.test(value));
 
-/** The waits after a response at which to check for background work. */
+/** The longest wait for background work after a response. `LATE_WORK_MS` lists all waits that are tried. */
 const LONGEST_MS = 6000;
 const LATE_WORK_MS = [200, 1500, LONGEST_MS];
 
@@ -55,7 +55,7 @@ export class AfterEffects {
     return [...new Set(reads.map(({ request }) => request.f))].filter((f) => !this.cachedReads.has(f));
   }
 
-  /** Whether the setup survives a restart of the programs (not the databases): each request must behave as it did before. */
+  /** Whether logins and test data stay valid when only the programs restart: each request must behave as it did before. */
   async keepsSetup(): Promise<boolean> {
     const { runner } = this;
     await this.enter([]);
@@ -101,8 +101,7 @@ export class AfterEffects {
 
   private async addRead(first: Surveyed, reads: readonly PlanOperation[]): Promise<void> {
     const { request } = first;
-    // A rollback also removes memoized values from Redis, so only the second of two reads without a rollback between them
-    // finds those.
+    // Send each read twice in a row, so that the second finds values that the first cached. A rollback would remove them.
     const { reads: twice, ...rest } = await this.observe([], [...reads, ...reads]);
     const one = { ...rest, reads: twice.slice(0, 1) };
     this.variation.learn(one, { ...rest, reads: twice.slice(1) });
@@ -145,7 +144,7 @@ export class AfterEffects {
     let settleMs = 0;
     this.operations.push(operation);
     const isAtOnce = countOf(again) === 0 || tablesOf(seen) === tablesOf(again);
-    // Measure afresh, because `again` may also include background work of the first attempt.
+    // Resend the request with a long wait, because the second send (`again`) may include background work of the first.
     const whole = isAtOnce ? seen : await this.observe([request], [], LONGEST_MS);
     for (let last = seen; tablesOf(last) !== tablesOf(whole) && settleMs < LONGEST_MS;) {
       // First let the work that the shorter wait missed finish, and roll it back.

@@ -54,8 +54,7 @@ export function aliasesBetween(now: unknown, first: unknown): Aliases {
     if (a !== b && isDistinctive(a) && isDistinctive(b) && !aliases.has(String(a))) aliases.set(String(a), b);
   }
   compare(now, first);
-  // Drop strings that occur in both runs, which only mean that rows were reordered. Keep numbers, since a sequence may have
-  // shifted.
+  // Do not rename strings found in both runs, whose rows were just reordered. Numbers are renamed, as ids may have shifted.
   return new Map([...aliases].filter(([a, b]) => /^\d+$/.test(a) || !(ofFirst.has(a) || ofNow.has(b))));
 }
 

@@ -42,7 +42,7 @@ export async function findBatchedCalls(survey: Survey): Promise<Log[]> {
         break;
       }
     }
-    // A crash loses a batch, which matters if it holds the data of acknowledged requests.
+    // Ignore a batched route. If its batches hold request data, ignore it only for races, since a crash could lose them.
     if (deliveries.size > 0 && !deliveries.has("per request"))
       logs.push({ table, reason: "batched", isOnlyForRaces: deliveries.has("batched with data") });
   }

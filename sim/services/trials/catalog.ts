@@ -201,7 +201,7 @@ function catalogOf(
 const isAmong = (names: readonly string[], entry: string): boolean =>
   names.some((name) => isSamePair(entry, name));
 
-/** Reports what the machine file's `accept` and `webhooks` entries match. @param names the name of each pair in `listed` */
+/** Returns notes on what the user's `accept` and `webhooks` settings match. @param names the name of each pair in `listed` */
 function settingNotes(
   settings: TrialSettings,
   scenario: TrialScenario,

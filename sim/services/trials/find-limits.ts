@@ -132,7 +132,7 @@ const isMovedBy = ({ value, seen }: Unlimited, { id, step }: Trend): boolean =>
   (Math.abs(step) !== 1 && Math.abs(step) === Math.abs(value)) ||
   storedMovementsIn(seen).some((each) => each.id === id && Math.abs(each.step) > Math.abs(step));
 
-/** Lists each number that changes with repeats, along with the request variant that changes it fastest. */
+/** Lists each number that changes when a request is repeated, along with the request variant that changes it fastest. */
 async function leadsOf(
   survey: Survey,
   of: Surveyed,
@@ -186,7 +186,7 @@ async function largestAcceptedPower(
   if (!isAccepted(first)) return null;
   const second = await send(lowest + 1);
   if (!isAccepted(second)) return isBreakdown(second) ? first : lowest;
-  // A request that does work for each unit, such as a row for each ticket, would not finish with a huge amount.
+  // Stop here if the work grows with the amount, as with one row per ticket, since a huge amount would never finish.
   if (second.calls.length > 2 * first.calls.length || dataIn(second).length > 2 * dataIn(first).length)
     return lowest + 1;
   let [accepted, rejected] = [
@@ -231,7 +231,7 @@ async function repeatUntilRejected(
   const count = seen.answers.findIndex((answer) => answer?.isAccepted !== true);
   const rejected = seen.answers[count];
   if (count < 1 || rejected === undefined) return { change, seen, limit: null };
-  // A rate limit can race only if it is checked by a separate read, rather than by the write that increments the counter.
+  // Skip a rate limit that is checked by the write that increments its counter. Only a separate read can race.
   if (rejected.status === 429 && quotaCallsOf(rejected, seen)[0]?.request.access?.writes.length !== 0)
     return { change, seen, limit: null };
   const before = [...of.before, ...requests.slice(0, count - 1)];

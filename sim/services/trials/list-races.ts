@@ -14,7 +14,7 @@ import type { Survey } from "./survey.ts";
 const FIRST_PAIRS_MAX = 8;
 
 export interface ListingLimits {
-  /** Stop after the first stage, provided that it found pairs. */
+  /** Stop after listing the likeliest races, provided that there are any. */
   readonly onlyFirstPairs?: boolean | undefined;
   /** Once this is true, the listing adds only the pairs that need no further request. */
   readonly isOutOfTime?: (() => boolean) | undefined;

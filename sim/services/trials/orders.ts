@@ -182,7 +182,7 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   return points.slice(from, from + POINTS_MAX);
 }
 
-/** Schedules that test a request alone: a burst, and delays that let a background worker overtake the commit. */
+/** Timings that test one request alone: many copies at once, and delays that let a background worker overtake its commit. */
 function ordersAlone(profile: Profile): Overlap[] {
   const { calls, answer } = profile;
   const isWrite = ({ request }: LiveCall): boolean =>

@@ -1,6 +1,6 @@
 /**
- * Decides which recorded requests need a search although an earlier one has the same shape. Booking one of 400 tickets and booking
- * the last ticket look alike, and only sending them again tells them apart.
+ * Decides which recorded requests need their own race test although an earlier one has the same route and fields. Booking one of
+ * 400 tickets and booking the last ticket look alike, and only sending them again tells them apart.
  */
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -21,7 +21,7 @@ import type { TrialRunner } from "./trial-runner.ts";
 
 /** The maximum number of repeated requests to examine. */
 export const REPEATED_MAX = 200;
-/** The value sets to probe with: the same request twice, then as many variants as the limit search sends. */
+/** Seeds for the values of the probe requests: the same request twice, then as many variants as are sent to find a limit. */
 const PROBE_VALUES = [0, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
 /** How many reads of other rows to send after the tested requests, in addition to the first read of each kind. */
 const OTHER_ROWS_MAX = 4;
@@ -30,7 +30,7 @@ export const isRepeat = ({ source, request }: Surveyed): boolean => source.repea
 
 const shapeOf = (source: RequestSource, f: string): string => source.repeats?.get(f)?.first ?? f;
 
-/** Divides the budget evenly between the kinds of request, so that a frequent request cannot displace a rare one. */
+/** Chooses which repeated requests to test, taking evenly from each kind, so that a frequent one cannot displace a rare one. */
 export function chooseRepeats(
   repeats: ReadonlyMap<string, Repeat>,
 ): Record<"reads" | "writes" | "leftOut", string[]> {

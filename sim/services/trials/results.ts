@@ -81,9 +81,8 @@ export type TryPair = (pair: TrialPair, confirms: boolean) => Promise<TriedPair>
 export const UNTESTED: TriedPair = { orderCount: 0, isUntested: true, suspect: null };
 
 /**
- * Removes the findings whose causes the machine file accepts. Null if it accepts all of them.
- *
- * @param confirms false in a search. Its suspect is kept, since the confirmation may find further causes
+ * Removes the findings that the user has listed under `accept`. Returns null if none remains.
+ * @param confirms false before confirmation, when a suspected failure is kept because confirming it may find further causes
  */
 export function withoutAccepted(
   tried: TriedPair,

@@ -66,7 +66,7 @@ export const SETTINGS_FIELD = {
 /** Matches the internal Redis keys of job queues. These are not compared; only the jobs' effects are. */
 export const QUEUE_KEY = /^(?:bull|bq):/;
 
-/** Builds the filters that decide which effects count as stored state. Expiring keys matter only through what reads return. */
+/** Builds filters for the changes that count as stored state. Ignored tables, job queues and expiring keys do not count. */
 export function stateFilter(ignored: readonly string[]): {
   isIgnored: (table: string) => boolean;
   isState: (effect: Effect) => boolean;

@@ -299,7 +299,7 @@ export class Survey {
     return withOtherRows(firsts, ranked, writes).map(({ request }) => request);
   }
 
-  /** Adds the first accepted choice as an operation. @returns the rejections, or null if a choice was accepted */
+  /** Tries the request variants in turn, and keeps the first accepted one. @returns the rejections, or null on success */
   private async addFirst(
     source: RequestSource,
     f: string,

@@ -65,7 +65,7 @@ export function requestIn(
   return made === null ? [] : [plan(made)];
 }
 
-/** Variants that change just one recorded number, since the others may be ids or versions. Omits duplicates of the usual variants. */
+/** Lists request variants that each change one recorded number, since the others may be ids or versions. Skips duplicates. */
 export function singleNumberChanges({ source, request: { f }, choice }: Surveyed): Partial<RequestChoice>[] {
   const requestOf = (change: Partial<RequestChoice>): string =>
     JSON.stringify(source.request(f, { ...choice, values: 1, ...change }));
@@ -103,7 +103,7 @@ export function enablersFor<T extends Pick<Surveyed, "request" | "isRead" | "isO
     .slice(0, ENABLERS_MAX);
 }
 
-/** Whether the request writes to a table that reads leave alone. This excludes sessions and request counts. */
+/** Whether the request writes to a table that read requests never write to, unlike a session or request count table. */
 export function storesMoreThan(
   reads: readonly Pick<Observation, "effects">[],
   { effects }: Pick<Observation, "effects">,

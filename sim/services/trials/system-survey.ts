@@ -16,7 +16,7 @@ import type { SkippedRequest } from "../../campaign/trials/trial-tally.ts";
 
 /** The maximum number of operations to probe. Each takes about 30 requests, and the number of pairs grows quadratically. */
 const OPERATIONS_MAX = 100;
-/** The setup's work is assumed to end within `SETTLE_MS`. Writes during the following `IDLE_MS` count as background work. */
+/** The setup's background work must end within `SETTLE_MS`. Writes in the following `IDLE_MS` count as periodic jobs. */
 const [SETTLE_MS, IDLE_MS] = [6000, 12_000];
 
 export interface SurveyInputs {
@@ -83,7 +83,7 @@ export class SystemSurvey {
     const { runner, survey } = this;
     const { sources, choose } = this.inputs;
     const all = sources.flatMap((source) => source.operations.map((f) => [source, f] as const));
-    // Recorded tests need no limit, because only requests of the same test are paired.
+    // Limit the number of operations, except for recorded tests, where only requests of the same test are paired.
     const taken = sources.some(({ ofTests }) => ofTests) ? all : all.slice(0, OPERATIONS_MAX);
     const { operations, overLimit } = withRepeats(taken);
     this.overLimit = { operations: all.slice(taken.length).map(([, f]) => f), repeats: overLimit };
@@ -126,7 +126,7 @@ export class SystemSurvey {
   requests(isIgnored: (table: string) => boolean): SurveyedRequests {
     const { operations, composite } = this.survey;
     const ofReads = operations.flatMap(({ isRead, seen }) => (isRead ? seen : []));
-    /** Redirects do not count, because a redirect may hide a failure that stores only an error message. */
+    /** Whether a request succeeded and changed state. A redirect does not count, as it may have stored only an error message. */
     const changesState = ({ isRemembered, answer, seen }: Surveyed): boolean =>
       answer.status < 300 && (isRemembered || storesMoreThan(ofReads, seen, isIgnored));
     const accepted = [...operations.map(({ request }) => request.f), ...composite];

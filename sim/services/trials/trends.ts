@@ -79,7 +79,7 @@ function ceilingsIn(series: Observation, repeats: readonly LiveCall[][]): number
   const keys = new Set(
     series.effects.flatMap(({ row, keyFields }) => keyFields.map((name) => numberOf(row[name]))),
   );
-  // Generated ids are large in the simulation and rarely round, unlike limits.
+  // Treat large numbers that are not multiples of 1000 as ids. Limits are usually round, and generated ids rarely are.
   const isId = (value: number): boolean => keys.has(value) || (isDistinctive(value) && value % 1000 > 0);
   return [...new Set(first)].filter((value) => last.includes(value) && !isId(value) && !isTime(value));
 }

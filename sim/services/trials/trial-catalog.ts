@@ -58,7 +58,7 @@ export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly isCut?: boolean;
   /** How many pairs at the start of `pairs` are the likeliest races. */
   readonly firstCount?: number;
-  /** The catalog has only the likeliest races, because of `onlyFirstPairs`. */
+  /** Set if only the likeliest races were listed, as requested by `onlyFirstPairs`. */
   readonly isFirstStage?: boolean;
   /** Fingerprints of the user's code. If set, a search records each passing pair with the code that it ran. */
   readonly code?: CatalogCode;

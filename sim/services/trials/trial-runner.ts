@@ -29,7 +29,7 @@ const WARM_UP_MS = 500;
 export const SETUP_AGE_MS = 60_000;
 const STILL_STARTING = /\bECONNREFUSED\b|^HTTP 50[23]\b/;
 
-/** A request of `before` that has been sent. Undoing its effects restores the previous state. */
+/** A request that was sent to prepare the current state. Undoing its effects restores the previous state. */
 interface Entry {
   readonly request: PlanOperation;
   readonly answer?: TrialResponse;
@@ -57,7 +57,7 @@ export class TrialRunner {
   private entries: Entry[] = [];
   /** The `stateId` after each request of `before`. */
   private stateIds: number[] = [];
-  /** The result of each setup and `before` request when it was first sent. `results` has those since the last restart. */
+  /** The first result of each request that prepares a test's state. `results` holds the results since the last restart. */
   private readonly firstResults = new Map<PlanOperation, unknown>();
   private readonly results = new Map<PlanOperation, unknown>();
   private aliases: Aliases = new Map();
@@ -155,7 +155,7 @@ export class TrialRunner {
     return this.stateIds.at(-1) ?? 0;
   }
 
-  /** Restarts only the programs, on the setup's stored state. Returns false if that state cannot be restored or startup changes it. */
+  /** Rolls data back to the setup and restarts only the programs. False if the rollback fails or startup changes the data. */
   async restartPrograms(): Promise<boolean> {
     if (!(await this.rewind(0))) return false;
     await this.effects.restartPrograms();
@@ -169,7 +169,7 @@ export class TrialRunner {
   async enter(before: readonly PlanOperation[]): Promise<void> {
     const sent = await this.moveTo(before);
     if (sent === null) return;
-    // These requests were accepted before, so stale in-memory data may be the cause. Restart and retry.
+    // If a recorded request that worked before is rejected, stale in-memory data may be the cause. Restart and retry.
     if (!this.isFresh && sent.some(isRejectedReplay)) {
       this.requireRestart();
       await this.moveTo(before);

@@ -80,7 +80,7 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
   const hasCall = saved.trials?.pairs.every(({ fault }) => fault !== undefined && "at" in fault) === true;
   if (gaps.isUntested && (!hasCall || same.plan === null))
     return { verdict: "not-tested", reason: gaps.phrases.join("; ") };
-  // Also run the other search: a lock added to fix a race may leak after a fault, and a duplicate check may itself race.
+  // Check for both races and partial failures: a lock that fixes a race may leak after a fault, and a duplicate check may race.
   const other = await search(runs, own === RACES ? PARTIAL_FAILURES : RACES);
   if (other.end !== null) return other.end;
   return { verdict: "repaired", plan: gaps.phrases.length === 0 ? saved : (same.plan ?? saved) };

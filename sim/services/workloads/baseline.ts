@@ -5,7 +5,7 @@ import { type ExpectedResource, type RetryPolicy, readBack, type Reading } from 
 
 type Reader = RetryPolicy & { readonly machine: string };
 
-/** Longer than the built-in service scenarios, so that any resource that expires during them also expires in the fault-free run. */
+/** This wait outlasts the built-in scenarios, so a resource that expires during one also expires in the fault-free run. */
 const EXPIRY_WAIT_MS = 30_000;
 
 /** Lets short-lived resources expire. Background work may end the program meanwhile, so this also waits for its restart. */

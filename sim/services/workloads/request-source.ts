@@ -25,7 +25,7 @@ export interface RequestChoice {
   readonly offsetField?: string;
   /** Selects which half of its fields an update sends. For a POST, the halves differ only in fields such as the name. */
   readonly half?: 0 | 1;
-  /** Adds an `Idempotency-Key` header, which is the same for equal values. */
+  /** Adds an `Idempotency-Key` header. Requests with the same `values` seed get the same key. */
   readonly hasKey?: boolean;
   /** Selects one of `styleCount` strategies for filling in the request. They are tried in turn until the service accepts one. */
   readonly style: number;
@@ -100,7 +100,7 @@ export const isReplayed = ({ client }: PlanOperation): boolean => client === "se
 
 /** A recorded request that has the same route and fields as an earlier one, and changes the same tables. */
 export interface Repeat {
-  /** The operation name of the first such request. */
+  /** The operation name of the earliest request that this one repeats. */
   readonly first: string;
   readonly isRead: boolean;
   /** True if the request changes the same row as a different kind of write, and no earlier request like it did. */
@@ -123,7 +123,7 @@ export interface RequestSource {
   /** Set only if the requests come from recorded tests. A request's id then serves as both its input and its operation name. */
   readonly ofTests?: {
     readsAfter(id: string): TrialRequest[];
-    /** Pairs of requests from one test, to be sent in the state before the first. Trying one pair from each list is enough. */
+    /** Lists of request pairs from one test, each sent in the state before its first request. One pair per list is enough. */
     readonly pairs: readonly (readonly (readonly [TrialRequest, TrialRequest])[])[];
   };
   /** True if the service must accept the requests of `prepare`. Otherwise `prepare` keeps whichever requests work. */

@@ -21,7 +21,7 @@ export interface CheckedRun extends Traffic {
 }
 
 export interface CheckFinding {
-  /** Contains no values or times, so that every run with this defect produces the same summary. */
+  /** A one-line description without values or times, so that every run with this defect produces the same summary. */
   readonly summary: string;
   readonly details: string;
   readonly advice: string;

@@ -140,7 +140,7 @@ function attemptsOf(
   const owner = operationOf(first);
   const attempts = same.filter((call) => (operationOf(call) ?? owner) === owner);
   if (owner === undefined || first.request.summary.includes(owner.id)) return attempts;
-  // A connection pool may have sent another client's request during this operation, which would look like a retry.
+  // Give up if a similar operation overlapped: a pool may have sent its request during this one, which looks like a retry.
   const lastUs = attempts.at(-1)?.sentAt.timeUs ?? 0;
   const senders = new Set(same.map(operationOf));
   const mayBeOfOther = record.history.some(

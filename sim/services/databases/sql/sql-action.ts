@@ -37,7 +37,7 @@ const RULES: Readonly<Record<Dialect, readonly Rule[]>> = {
     [/^xa (?:start|begin) /, BEGIN],
     [/^xa commit /, COMMIT],
     [/^xa rollback /, ROLLBACK],
-    // See "Statements That Cause an Implicit Commit" in MySQL's manual.
+    // Schema changes commit implicitly, except these. See "Statements That Cause an Implicit Commit" in MySQL's manual.
     [/^(?:create (?:or replace )?temporary|drop temporary|drop prepare) /, {}],
     [/^(?:alter|create|drop|rename|truncate|grant|revoke|lock tables?) /, { ends: "commit" }],
     ...SHARED_RULES,

@@ -187,7 +187,7 @@ async function prepare(
       return undefined;
     }
     const [first = []] = migrations;
-    // The same tool may run both migrations and seeds, so its name in the error does not prove that the migration failed.
+    // Whether the error names the first migration. Seeds may use the same tool, so this does not prove that it failed.
     const isOfFirst =
       typeof first === "string" ? !problem.startsWith("setup") : namesStep(draft, first, problem);
     const isOfSeeds = seeds.length > 0 && (!isOfFirst || namesStep(draft, seeds, problem));

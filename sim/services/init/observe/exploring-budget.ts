@@ -16,7 +16,7 @@ export function createExploringBudget(): (booted: Boot<Api>, hasNewVariables: bo
     if (result === undefined || callCount <= CALLS_MAX) return true;
     const { login, recorded, refusals, count } = result;
     const isStuck = login?.problem !== undefined || (recorded !== undefined && 2 * refusals.length > count);
-    // Replaying a recording is quick, and a newly added machine may be all that it needs to succeed.
+    // Another attempt may help if there are new variables, or if a recording failed: a newly added machine may fix that.
     const mayHelp = hasNewVariables || (isStuck && recorded !== undefined);
     return mayHelp && explorationCount < (isStuck ? EXPLORATIONS_MAX : 2);
   };

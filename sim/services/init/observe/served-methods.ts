@@ -20,7 +20,7 @@ export function isServed(method: string, own: Outcome, control: Outcome): boolea
   // If even the made-up method changed data, the handler ignores the method, so testing POST alone is enough.
   if (control.hasChanged) return method === "POST";
   if (own.status !== control.status || own.hasChanged) return true;
-  // The method behaved like the baseline. Keep GET, and keep POST if it was rejected, since a login may hide the difference.
+  // The method behaved like the made-up one. Keep GET anyway, and keep a rejected POST, which may just need a login.
   return method === "GET" || (method === "POST" && !isAccepted({ ...own, text: "", reads: [] }));
 }
 

@@ -118,7 +118,7 @@ function appOf(
   const named = [...[...steps, launch].flatMap(({ envFiles }) => envFiles), ...(service?.envFiles ?? [])];
   const files = envFilesOf(root, folder, named, hosts);
   const { NODE_ENV, ...inline } = launch.env;
-  // Env files override these defaults. They assume one NODE_ENV, and another often requires TLS or hides the API description.
+  // Let env files override these defaults: the files assume one NODE_ENV, and another may require TLS or hide the API docs.
   const defaults = { ...imageVariables(container), ...(NODE_ENV !== undefined && { NODE_ENV }) };
   const disk = diskOf(container, launch.cwd, {
     ...filterFields(defaults, (_, key) => !(key in files.fromFiles)),

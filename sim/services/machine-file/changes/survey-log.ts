@@ -83,7 +83,7 @@ export async function showsTheSame(
 
 const waitsIn = ({ waits = [] }: Observation): string[] => waits.map(({ kind }) => kind);
 
-/** Whether any kind of wait occurs more often than in the log. Fewer waits are ignored, since they cannot add a request pair. */
+/** Whether any kind of asynchronous wait occurs more often than logged. Fewer waits cannot create a new race, so are fine. */
 function waitsMore(seen: Observation, { waits }: LoggedTrial): boolean {
   const before = countEach(waits);
   return [...countEach(waitsIn(seen))].some(([kind, count]) => count > (before.get(kind) ?? 0));

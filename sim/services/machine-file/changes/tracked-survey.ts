@@ -100,7 +100,7 @@ export async function renewSurvey(
     return [];
   });
   if (!isSame) return undefined;
-  // In this partial replay, much code ran only once and looks unassigned. Ignore it if an operation already owns it.
+  // This replay is partial, so it cannot attribute much of the code. Keep the earlier attribution to operations for that code.
   const known = new Set([...byOperation.values()].flat());
   const code: SurveyCode = {
     shared: union(shared, now.shared),

@@ -48,7 +48,7 @@ export function watchCode(use: CodeUse): UseWatch {
       if (quotes.has(text)) return;
       quotes.add(text);
       const counters = [...text.matchAll(/\.counts\[(\d+)\]\+\+/g)].map(([, at]) => Number(at));
-      // ES modules are transformed again after instrumentation, so the text may match none. In that case, use all modules.
+      // Find the modules that contain this source. If none does, as when an ES module was transformed again, use them all.
       const exact = counters.length === 0 ? [] : [...modules].filter(([{ code }]) => code.includes(text));
       for (const [, { functions }] of exact.length > 0 ? exact : modules)
         for (const id of counters.flatMap((at) => functions.get(at) ?? [])) use.shared.add(id);

@@ -46,7 +46,7 @@ const ADVICE: readonly (readonly [fits: (request: ClientRequest) => boolean, adv
   [() => true, "Replay a run with --log all to see what the service prints"],
 ];
 
-/** Explains why the clients got no work done. Returns null if they did get work done. */
+/** Explains why none of the clients' useful requests succeeded. Returns null if some did. */
 export function blockedIn(requests: Requests): Blocked | null {
   const { ofClients, ofPrograms, usesGraphql } = requests;
   const having = (...purposes: string[]) => ofClients.filter(({ purpose }) => purposes.includes(purpose));

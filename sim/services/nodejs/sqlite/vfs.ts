@@ -138,7 +138,7 @@ export class Vfs {
     const file = this.files.get(id);
     const instance = id === 0 ? caller : file?.instance;
     if (name === "close") this.files.delete(id);
-    // The connections of a crashed program are closed to free their memory. That must not roll back or checkpoint anything.
+    // Fail all I/O of a crashed program. Closing its connections to free memory must not roll back or checkpoint anything.
     if (instance?.isOver !== false) return IOERR;
     try {
       if (name === "open") return this.open(instance, pathIn(bytes) || "/tmp/sqlite-temporary", a);

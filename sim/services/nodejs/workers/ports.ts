@@ -106,8 +106,7 @@ class Endpoint {
     this.state = "closed";
     this.disown();
     this.close();
-    // Close the real port only once both ends are closed. Doing so also closes its real peer, which could then not be
-    // transferred.
+    // Close the real port only once both ends are closed, since that also closes its peer, which could then not be transferred.
     if (this.peer.state === "closed") MessagePort.prototype.close.call(this.port);
   }
 

@@ -48,7 +48,7 @@ export function watchMockedFetch(realm: Realm, note: (call: RecordedCall) => voi
     apply(_, self, args: Parameters<typeof fetch>) {
       const request = copyOf(...args);
       const answer = Reflect.apply(mock, self, args);
-      // A mock may return any value. Do not wrap Jest's promises, since the delay would let the service read the body first.
+      // A mock may return a plain value, so wrap that. Do not wrap a promise, as the delay would let the service read first.
       if (request !== undefined)
         (types.isPromise(answer) ? answer : Promise.resolve<Response>(answer))
           .then((response) =>

@@ -25,7 +25,7 @@ interface Link {
   readonly session?: PostgresSession | undefined;
 }
 
-/** For each protocol, the key of the database that was read for a request, or null once the request has used one. */
+/** For each protocol, the key of the database that was snapshotted for a request. Null once the request has used a database. */
 type Read = Map<string, string | null>;
 
 const cellsOf = (rows: readonly object[]): string[][] => rows.map((row) => Object.values(row).map(String));

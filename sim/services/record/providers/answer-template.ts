@@ -169,7 +169,7 @@ class TemplateBuilder {
   /** If the value is an id or token that the provider generated for this call, registers it and returns its placeholder path. */
   private makeId(value: Id, path: readonly string[], name: string): string | undefined {
     const text = String(value);
-    // JWTs are excluded, because the service may decode them and a random string would fail.
+    // Skip values that are not generated ids. That includes JWTs, since the service may fail to decode a random string.
     if (
       !/^[\w.:~+=|-]+$/.test(text) ||
       JWT.test(text) ||

@@ -294,7 +294,7 @@ export class Baseline {
     return diff !== null && diff.extent !== "all";
   }
 
-  /** Fails each write in turn, and returns the fields that a successful response then lacks. */
+  /** Fails each of the request's writes in turn, and returns the fields left unwritten although the request still succeeded. */
   async bestEffortFields(): Promise<string[]> {
     if (this.knownBestEffortFields !== undefined) return this.knownBestEffortFields;
     const fields: string[] = [];
@@ -305,7 +305,7 @@ export class Baseline {
     return (this.knownBestEffortFields = fields);
   }
 
-  /** The effect of the request when one of its calls fails. Null if the request then fails too. */
+  /** Fails one of the request's backend calls, and returns what the request still stored. Null if the request fails too. */
   private acceptedWithout({ at, faults }: Point): Promise<Stage["diff"] | null> {
     const aim = { at, fault: faults.includes("error") ? "error" : "lost-request" } as const;
     return this.during(false, async (trial) => {
@@ -331,7 +331,7 @@ export class Baseline {
       hasFault: breaksSomething(fault),
       isControlInDoubt: fault === "slow-worker" && long !== undefined,
     });
-    // If even a fault-free write is not visible immediately, the delay is by design.
+    // Ignore stale reads if even a fault-free write is not visible immediately, since that delay is by design.
     const isMeant = calm === null || readDifference(variation.outcomeOf(calm), controls.all) === null;
     return { seen, diff: isMeant ? diff : { ...diff, unlikeAll: null } };
   }

@@ -18,7 +18,7 @@ export function causeOf(suspect: Suspect, name: string): string {
 export function routeCauseOf({ verdict }: Suspect, name: string): string {
   const { crash } = verdict.stage.seen;
   if (crash !== null) return `crash: ${namelessText(crash.slice(-LENGTH_MAX.row)).slice(-LENGTH_MAX.value)}`;
-  // Different faults lose the same data in different ways, so treat these kinds as one cause.
+  // Treat these kinds of damage as one cause, since different faults lose the same data in different ways.
   const isLoss = ["lost", "incomplete", "half-done", "repaired"].includes(verdict.kind);
   if (!verdict.isFailure && isLoss) return `${name}: without ${tablesOf(verdict.stage.diff.missing)}`;
   return `${name}: ${["lost", "unfinished"].includes(verdict.kind) ? "incomplete" : verdict.kind}`;

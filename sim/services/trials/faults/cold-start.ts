@@ -127,7 +127,7 @@ async function afterColdStart(
   )
     await restart();
   const first = await probe();
-  // A program may notice only through a request that it has to initialize again.
+  // Probe again if the first probe fails, since a program may notice only through a request that it must reinitialize.
   const probes = first[0]?.answer.isAccepted === true ? first : await probe();
   runner.requireRestart();
   return { hit, probes };
@@ -151,7 +151,7 @@ export async function tryColdStart(
   let target = planned;
   let tried = await afterColdStart(context, pair, target, shortMs);
   if (tried.hit === undefined) {
-    // A fix may have moved the planned call into startup, so fail the first call to the backend instead.
+    // The planned call never happened, perhaps because a fix moved it to startup. Fail the backend's first call instead.
     target = { backend: planned.backend };
     tried = await afterColdStart(context, pair, target, shortMs);
   }

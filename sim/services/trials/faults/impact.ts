@@ -15,7 +15,7 @@ export function impactOf({ kind, stage: { diff, seen } }: Verdict): Impact | und
   };
   const rows = wrongRows[kind] ?? [];
   if (rows.some(({ isCritical }) => isCritical)) return "wrong provider call";
-  // A counter incremented twice changes by 2, which must not be mistaken for an amount.
+  // Whether a row's amount changed. If the request took effect twice, a change of 2 is just a counter.
   const changesAmount = ({ before, after }: Left): boolean =>
     [...(after ?? [])].some(([field, value]) =>
       differByAmount(before?.get(field), value, seen, kind === "twice" ? 2 : 1),

@@ -54,7 +54,7 @@ type Untried = keyof typeof UNTRIED_NOTES;
 
 type ObservedWork = Observation & Partial<Followed>;
 
-/** Test the same read at most this often, since middleware repeats it for every request. */
+/** Inject faults into the same read query at most this often, since middleware repeats it for every request. */
 const SAME_READS_MAX = 2;
 
 export async function listPlaces(
@@ -64,7 +64,7 @@ export async function listPlaces(
 ): Promise<{ places: ListedPair[]; notes: string[] }> {
   const list = new FaultPointList(runner, survey, options);
   const byRequest = await list.ofAllWrites();
-  // Keep each request's fault points together, since they share control runs.
+  // Keep each request's fault injection points together, since they share the same baseline runs.
   const places = byRequest.toSorted((a, b) => b.rank - a.rank).flatMap((each) => each.places);
   const any = survey.operations.find(({ isOnlyForRaces }) => !isOnlyForRaces);
   if (any !== undefined && replicasIn(runner.site).length > 0) {
@@ -79,7 +79,7 @@ export async function listPlaces(
 }
 
 class FaultPointList {
-  /** The routes that are not fully tested, by the reason. */
+  /** The routes that are not fully tested, grouped by reason. */
   readonly untried = new Map<Untried, string[]>();
   private readonly runner: TrialRunner;
   private readonly survey: Survey;
@@ -169,7 +169,7 @@ class FaultPointList {
           return length === 0 ? [] : place({ kind, at }, length);
         }),
       );
-    // Long-running work may undo the request, as when a reservation expires, so also test its own calls with a short wait.
+    // Also test the request's own calls with a short wait, since later work, such as a reservation expiring, may undo them.
     const early = points.filter(({ at }) => long === null || (!at.isLate && this.countOf(seen) > 0));
     const places = [...deliveries, ...placesAt(early.filter(this.isWorthTrying))];
     if (long !== null) {
@@ -190,7 +190,7 @@ class FaultPointList {
   ): Promise<ObservedWork> {
     const { runner } = this;
     await runner.enter(of.before);
-    // Background work of an earlier request may still be running.
+    // Wait first, since background work of an earlier request may still be running.
     if (waitsFirst) await runner.idle(of.settleMs + 1000);
     const trial = new OpenTrial(runner);
     runner.site.timers.traceCallers(follows);
@@ -299,7 +299,7 @@ class FaultPointList {
     const isReadForAll = this.keyUses.size > 1 && [...this.keyUses.values()].every(({ isRead }) => isRead);
     if (usesKey(keyed.key, { ...keyed, isRead: keyed.isRead && !isReadForAll }, this.options.isIgnored))
       return keyed.request;
-    // The service may use the key invisibly, as by storing its hash, so compare repeats with and without a key.
+    // The service may use the idempotency key invisibly, as by storing its hash, so compare repeats with and without a key.
     const repeat = await this.repeatOf(of, keyed.request);
     if (repeat.hasEffect) return null;
     const plain = await this.repeatOf(of, of.request);

@@ -21,8 +21,7 @@ export function replicasIn(site: Site): string[][] {
 }
 
 /**
- * Prolongs each `CREATE ... IF NOT EXISTS`. Two conflict only if they overlap in the server, where work takes no virtual time.
- *
+ * Slows down each `CREATE ... IF NOT EXISTS`, which otherwise takes no virtual time, so that two of them can overlap.
  * @param hasSources whether to record the source lines of calls, which is slow
  * @returns a function that stops watching
  */

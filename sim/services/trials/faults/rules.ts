@@ -58,14 +58,14 @@ const stopsAtDiskError = ({ fault, hit, first }: Attempt): boolean =>
   fault === "error" && hit?.request.protocol === "disk" && first.seen.crash !== null;
 const isFinished = (retry: Stage): boolean => lastAnswerOf(retry).isAccepted && hasAllTables(retry.diff);
 
-// Situations that the rules apply to
+// The functions below recognize the situations that the rules apply to.
 
 const last: Finder = ({ first, retry }) => retry ?? first;
 const readAtOnce: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-commit" && isAcknowledged && first;
 /**
- * The fault delays a worker until after the commit. This order is the correct one, and the run without the delay is what goes
- * wrong.
+ * Matches a fault that delays a worker until after the commit. That order is the correct one, so a difference shows a bug in the
+ * undelayed run.
  */
 const workerHeld: Finder = ({ fault, isAcknowledged, first }) =>
   fault === "slow-worker" && isAcknowledged && first;
@@ -85,7 +85,7 @@ const doubled: Finder = (attempt) => {
   if (retry?.diff.extent !== "more") return null;
   const { extent } = first.diff;
   if (extent === "none" && lastAnswerOf(retry).isAccepted) return retry;
-  // Without an idempotency key or event id, a retry is a new request and may take effect again.
+  // A repeated effect is a bug only with an idempotency key or event id (`identity`). Otherwise a retry is a new request.
   const isShown =
     extent === "partial" && isFinished(retry) && !isVisible(first.diff) && retry.diff.unlikeAll !== null;
   return identity !== undefined && (extent === "all" || hasCritical(retry.diff.doubled) || isShown) && retry;
@@ -96,7 +96,7 @@ const acknowledged: Finder = (attempt) => {
   if (!ordinary(attempt) || doubled(attempt)) return null;
   if (attempt.retry === null) return attempt.isAcknowledged && attempt.first;
   const retry = retriedAfter("none", attempt);
-  // Different values in the same rows result from timing, not from the fault.
+  // Report the retry only if it never wrote some table. Different values in the same rows come from timing, not the fault.
   return retry && lastAnswerOf(retry).isAccepted && !hasAllTables(retry.diff) && retry;
 };
 
@@ -107,7 +107,7 @@ const acknowledgedWith =
     return stage && extents.includes(stage.diff.extent) && stage;
   };
 
-/** A partial effect remains until a retry completes it. Excludes clients with an idempotency key, which are expected to retry. */
+/** Matches a partial effect that only a retry completes. Clients with an idempotency key are expected to retry, so are exempt. */
 const repaired: Finder = (attempt) => {
   const { first, identity } = attempt;
   const retry = retriedAfter("partial", attempt);
@@ -141,9 +141,9 @@ const recordedAsFailed: Finder = (attempt) => {
   return !isAccepted && !isReplayed && retry.diff.missing.length > 0 && first;
 };
 
-// Conditions that make a situation harmful
+// The functions below decide whether the result of a fault is harmful.
 
-/** Whether the provider carried out a critical call that the service treated as failed. */
+/** Whether a third-party API carried out an exactly-once call, such as a charge, that the service treated as failed. */
 function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
   const { calls, effects } = attempt.first.seen;
   const isDone = attempt.hitsProvider && (attempt.fault === "lost-answer" || attempt.fault === "slow");
@@ -295,7 +295,7 @@ export const FAILURES = {
   }),
 } satisfies Record<string, Rule>;
 
-/** Rules for the same situations as `FAILURES`, when no harm to a client is observed. */
+/** Rules that give a warning in the same situations as `FAILURES`, when no harm to a client is observed. */
 export const WARNINGS = {
   "stops-at-disk-error": rule("crash", last, (_, attempt) => stopsAtDiskError(attempt)),
   "early-job-unseen": rule("early-job", workerHeld, ({ extent }) => extent !== "all"),

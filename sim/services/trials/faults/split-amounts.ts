@@ -75,8 +75,8 @@ function partsOf({ diff, seen }: Stage, bestEffortFields: readonly string[]) {
   return {
     applied: [
       ...amounts.filter(({ id }) => stored.some((each) => each.id === id)),
-      // A row with other values, such as a pending transfer, does not claim that the amount has moved.
-      // After a recorded failure, a second entry may have reversed the first.
+      // Skip ledger rows with other values, such as a pending transfer. Skip all after a recorded failure, since a second entry
+      // may have reversed the first.
       ...entries.filter(
         ({ row }) => diff.extent !== "recorded" && !diff.missing.some((each) => each === row),
       ),

@@ -348,7 +348,7 @@ class FaultTrials {
     const isDone = baseline.stageOf(first).diff.extent === "all" && identity === undefined;
     if (!isOver() && (fault === null ? !isReordered : !acknowledged && !isDone)) {
       const again = await trial.perform(request, soonMs);
-      // The retry may be rejected until a lock from the first attempt expires.
+      // Give up if an immediate retry is rejected, since a lock from the first attempt may not have expired yet.
       if (!again.isAccepted && retriesAtOnce) return null;
       if (!again.isAccepted && fault !== null && waitedMs < longMs && trial.crash === null) {
         await waitLong();

@@ -38,7 +38,7 @@ interface Run {
 
 const nameOf = ({ tables: [table], service }: Scheduled): string => `job of ${service} on ${table}`;
 
-/** Finds the first run that changes a table that the job queries, or else any run that writes. A time skip triggers other jobs too. */
+/** Finds the job's first run that changes a table that it queries, or else any run that writes, which may be another job's. */
 function findRun(
   runner: TrialRunner,
   found: Scheduled,
@@ -47,7 +47,7 @@ function findRun(
 ): Promise<Run | null> {
   const { site } = runner;
   const { call, service, periodMs } = found;
-  // Do not wait for the setup to settle if the job is frequent, or it would finish all its work meanwhile.
+  // If the job runs often, do not wait for the setup's background work, or the job would process everything meanwhile.
   const settleMs = periodMs > 2 * runner.setupSettleMs ? runner.setupSettleMs : 0;
   return inJobTrial(runner, found, { before, settleMs }, async (trial) => {
     let other = null as Run | null;

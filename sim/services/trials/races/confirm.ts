@@ -50,7 +50,7 @@ export async function confirm(
     return ofPair(await runs.observe(inSequence(...requests), timing));
   }
 
-  /** Whether two runs have the same outcome, which shows that the long wait and earlier requests made no difference. */
+  /** Whether two runs have the same statuses, stored rows and read responses. */
   function areAlike(a: Observation, b: Observation): boolean {
     const [first, second] = [a, b].map((seen) => {
       const { state, reads } = variation.outcomeOf(seen);

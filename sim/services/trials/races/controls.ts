@@ -26,6 +26,6 @@ export interface Controls {
   readonly blamed?: ReadonlySet<string>;
   /** A randomly incremented number that, over many runs, changes less in this race than in the sequential orders. */
   readonly lostAmount?: Difference | undefined;
-  /** Measured only if a counter in an expiring key has missed one of the requests. */
+  /** How many requests get past a limit with and without the race. Measured only if a counter with a TTL missed a request. */
   readonly limit?: LimitCounts;
 }

@@ -7,7 +7,7 @@ import { type Difference, differencesOf } from "./differences.ts";
 export type Probe = (request: number, deleted?: string) => Promise<Observation>;
 
 export class ExpiringKeys {
-  /** Whether each probed key pattern holds real state. */
+  /** For each pattern of expiring keys that was tested, whether it holds application state that must be compared. */
   private readonly isState = new Map<string, boolean>();
   private readonly alone = new Map<number, Observation>();
   private readonly variation: Variation;

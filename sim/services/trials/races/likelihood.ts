@@ -28,7 +28,7 @@ function likelihoodOf(a: Candidate, b: Candidate, usesMemory: boolean): number {
   return Math.max(exposureOf(a, b), exposureOf(b, a), isUnseen ? 2 : 0);
 }
 
-/** Whether two requests of this write can overlap and are among the `likeliestRoutes`. */
+/** Whether this write is likely to race with a second copy of itself, according to `likeliestRoutes`. */
 export const mayRaceWithItself = (of: Surveyed): boolean =>
   !of.isAtomic && hasEffect(of) && likeliestRoutes([of]).length > 0;
 

@@ -20,7 +20,7 @@ export interface Obligation {
   readonly table: string;
   /** The pairs in which both requests touch one of its rows. */
   readonly pairs: readonly ListedPair[];
-  /** Why a competing request could not be found. Undefined if none is missing. */
+  /** Why no competing request was found, or undefined if all that are needed were found. */
   readonly why: string | undefined;
 }
 
@@ -47,7 +47,7 @@ function isReadFirst({ calls }: Candidate, row: TouchedRow): boolean {
   return readAt >= 0 && calls.slice(readAt + 1).some((call) => accesses(call, "writes", row));
 }
 
-/** Whether the write reads each row before changing it, so that `meetObligations` finds all of its competing requests. */
+/** Whether the write reads each row before changing it, in which case `meetObligations` finds all competing requests. */
 export function readsEveryRowFirst(of: Surveyed, isIgnored: RivalOptions["isIgnored"]): boolean {
   const rows = [...of.rows.values()].filter(({ effect }) => !isIgnored(effect.table));
   return (
@@ -99,7 +99,7 @@ class Rivals {
     this.steps = survey.allRequests.filter(({ f }) => f !== LOG_IN);
   }
 
-  /** Finds the same route for another parent resource, such as two orders of one product. */
+  /** Finds a competing request to the same route for another parent resource, such as a second order of one product. */
   async forOtherParent(): Promise<string | undefined> {
     const { of } = this;
     const parent = this.parentOf(of);
@@ -128,11 +128,11 @@ class Rivals {
     return "no other request of the tests was accepted in its state and touched the same row";
   }
 
-  /** Finds the same route for another user, such as two drivers accepting one ride. */
+  /** Finds a competing request that another user sends to the same route, such as two drivers accepting one ride. */
   async forOtherUser(): Promise<string | undefined> {
     const { of, survey, row } = this;
     const user = of.choice.user === 1 ? 2 : 1;
-    // The user cannot be swapped in a login, which names its own account, or in an anonymous request.
+    // Check that the second user can send this request. That rules out logins and anonymous requests.
     const hasSender =
       !of.isOnlyForRaces && of.source.request(of.request.f, { ...of.choice, user, before: of.before });
     if (!hasSender || this.isListed(isOtherUser)) return undefined;
@@ -217,7 +217,7 @@ class Rivals {
     return referencesOf(request).filter((id) => !this.steps.some((each) => each.id === id));
   }
 
-  /** The latest write that the request references, and that a competitor can repeat while still targeting the same row. */
+  /** The latest write that the request takes an id from, and that a competing request can redo while keeping the same row. */
   private parentOf(of: Surveyed): PlanOperation | undefined {
     const shares = this.sharesOf(of);
     const isWrite = (f: string): boolean =>
@@ -240,7 +240,7 @@ class Rivals {
     return hasRoute && a.rows.has(this.row.name) && b.rows.has(this.row.name) && isRival(a, b);
   }
 
-  /** Falls back to a second user, since a service may allow only one parent resource per user. */
+  /** Builds a competing request for another parent resource. Falls back to a second user, as each may be allowed only one. */
   private async buildForOtherParent(kept: Surveyed, repeated: Surveyed, isRival: IsRival): Promise<boolean> {
     return (
       (await this.build(kept, repeated, { resource: 1 }, isRival)) ||
@@ -298,7 +298,7 @@ function mayGiveAccess(write: Surveyed, { origins }: TouchedRow, reads: Readonly
   );
 }
 
-/** Adds pairs for an account's first login, which may insert a row that later logins only update. `Survey` sends only later logins. */
+/** Adds race pairs for an account's first login, which may insert a row that later logins only update. */
 async function addFirstLogins(survey: Survey, { add, isIgnored }: RivalOptions): Promise<Surveyed[]> {
   const found: Surveyed[] = [];
   for (const of of survey.operations) {

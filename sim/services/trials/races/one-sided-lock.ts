@@ -27,7 +27,7 @@ export function oneSidedLock(all: readonly Call[], { verdict }: Suspect): OneSid
   if (!isOfStaleData) return undefined;
   const calls = all.filter(({ from }) => from !== CLIENTS);
   const written = [...new Set(calls.flatMap(({ access }) => access.writes))];
-  // If a field is wrong, locks on other tables do not explain it.
+  // If a field is wrong, consider only locks on its table, since locks on other tables do not explain it.
   const damaged =
     "difference" in verdict && verdict.difference.field ? patternOf(verdict.difference.table) : null;
   for (const table of written.filter((each) => damaged === null || patternOf(each) === damaged)) {

@@ -51,7 +51,7 @@ export class PairJudge {
   private readonly counted = new Set<string>();
   private readonly random: RandomFields;
   private readonly amounts: RandomAmounts;
-  /** The lost updates of random amounts, keyed by the JSON of the interleaving that loses them. */
+  /** Lost updates to numbers that change by random amounts, keyed by the JSON of the interleaving that loses them. */
   private readonly lostAmounts = new Map<string, Difference | undefined>();
   /** Reruns of the sequential orders, each with its order's name and first run. */
   private reruns: { readonly name: string; readonly first: Observation; readonly again: Observation }[] = [];
@@ -170,13 +170,13 @@ export class PairJudge {
     return again.isAsOrdered ? this.compare(again) : suspect;
   }
 
-  /** Whether the requests change a field that no failure has damaged yet. If so, more interleavings are worth trying. */
+  /** Whether the requests change a field that no race found so far corrupts. If so, more interleavings are worth trying. */
   get hasIntactPlace(): boolean {
     const changed = this.failures.flatMap(({ controls }) => controls.orders.flatMap(placesIn));
     return changed.some((place) => !this.blamed.has(place));
   }
 
-  /** A later failure is new only if it damages a field that earlier ones left intact, which implies a different stale read. */
+  /** Whether this is a new race: it must corrupt a field that earlier ones left intact, which implies another stale read. */
   isNewFailure(suspect: Suspect | null): boolean {
     if (suspect === null || isWarning(suspect.verdict)) return false;
     if (this.failures.length === 0) return true;

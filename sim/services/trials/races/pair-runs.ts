@@ -16,7 +16,7 @@ import type { TrialContext } from "../trial-context.ts";
 
 interface Control {
   readonly seen: Observation;
-  /** Whether a second run had the same statuses. Unknown until one is needed. */
+  /** Whether a second run returned the same statuses. Unset until a second run has been needed. */
   repeats?: boolean;
   /** The reruns that had the same statuses as the first run. */
   readonly reruns: Observation[];
@@ -64,7 +64,7 @@ export class PairRuns {
     return this.reads.length === this.allReads.length;
   }
 
-  /** Switches to sending all reads, which invalidates the sequential orders run so far. */
+  /** Switches to sending all follow-up reads, and discards the sequential runs so far, which sent only some of them. */
   sendAllReads(): void {
     this.reads = this.allReads;
     this.sequences.clear();
@@ -120,7 +120,7 @@ export class PairRuns {
   async rerun(requests: readonly number[], index: number): Promise<Observation | null> {
     const { seen, reruns } = await this.control(requests);
     if (index >= reruns.length) {
-      // Rerun in a later second, so that tokens that contain the time in seconds are seen to vary.
+      // Rerun in a later clock second, so that tokens that contain the time are recognized as varying between runs.
       const again = await this.observe(inSequence(...requests), { inSecondAfter: "now" });
       if (statusesOf(reordered(seen, requests)) !== statusesOf(reordered(again, requests))) return null;
       reruns.push(again);
@@ -133,7 +133,7 @@ export class PairRuns {
     return this.keyOf([0, 1]) === this.keyOf([1, 0]);
   }
 
-  /** Sends the reads twice, since the first round refills cached values. Also sends the other request if it has no background work. */
+  /** Sends one request, then the reads twice to refill cached values, then the other request if there is no background work. */
   async probe(request: number, deletes?: string): Promise<Observation> {
     const { context, pair, requests, allReads } = this;
     const other = pair.settleMs === 0 ? requests.slice(1 - request, 2 - request) : [];

@@ -29,7 +29,7 @@ const updatedRowsOf = ({ rows }: Candidate): string =>
 const updatesSameRows = (a: Candidate, b: Candidate | null): boolean =>
   b !== null && a.request !== b.request && updatedRowsOf(a) === updatedRowsOf(b);
 
-/** Changes the first number that is neither an id, which leads to another row, nor a version, which the service rejects. */
+/** Finds a request that updates the same rows with one number changed. Changing an id or a version does not qualify. */
 async function withOtherNumber(survey: Survey, of: Surveyed): Promise<Candidate | null> {
   for (const change of updatedRowsOf(of) === "" ? [] : singleNumberChanges(of)) {
     const found = await survey.variant(of, { ...change, values: 1 });
@@ -96,7 +96,7 @@ export class PairList {
       add(...limit);
   }
 
-  /** Call once all operations have been probed. @returns all pairs, including those from `addAsSurveyed` */
+  /** Adds the remaining race pairs, once all operations have been probed. @returns all pairs, including those added earlier */
   async addRest(): Promise<{ pairs: ListedPair[]; obligations: Obligation[] }> {
     const { survey, options, pairs, add } = this;
     const racing = survey.operations.filter(isRacing);

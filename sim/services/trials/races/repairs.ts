@@ -117,7 +117,7 @@ export function repairsOf(suspect: Suspect, calls: readonly Call[]): string {
   const usual = repairsWith(means)[verdict.kind];
   if (verdict.kind === "duplicate-value") return repairOfDerived(verdict, controls.orders, means) ?? usual;
   if (verdict.kind !== "both-accepted") return usual;
-  // A unique index can only prevent a surplus row. It does not protect a balance or a status.
+  // Suggest a unique index only if the damage is an extra row. It does not protect a balance or a status.
   const differences = [verdict.difference, ...differencesOf(race, controls.orders)];
   const changesAmount = race.rows.some(({ before, after }) =>
     [...(after ?? [])].some(([field, value]) => differByAmount(before?.get(field), value, race.observation)),
@@ -161,7 +161,7 @@ function meansFor({ verdict, race: { observation } }: Suspect): Means {
   const calls = observation.calls.filter(
     ({ from, request }) => from !== CLIENTS && request.protocol in BY_PROTOCOL,
   );
-  // If the damage is at an external provider, the fix belongs in the service's own database.
+  // Find the database to word the advice for: the damaged one or, if a third party was affected, the service's own.
   const call = [damaged, observation.effects]
     .flat()
     .flatMap(

@@ -256,7 +256,7 @@ function otherState(race: Outcome, controls: Controls) {
     differencesOf(race, orders)[0] ??
     differencesOfNewRows(race, orders)[0] ??
     mixtureOf(race, orders[0] as Outcome);
-  // Strip the row hash from id placeholders, since it also covers columns that no read returns.
+  // Compare reads without the row hash in id placeholders, since that hash also covers columns that no read returns.
   const shownIn = ({ reads }: Outcome): string => reads.map(textOf).join().replaceAll(GENERATED, "new");
   const isRead = !onlyReads(race.observation) && !orders.map(shownIn).includes(shownIn(race));
   return { difference, isVisible: isRead || keepsSession(race, controls) };
@@ -277,7 +277,7 @@ function keepsSession(race: Outcome, controls: Controls): boolean {
   );
 }
 
-/** Whether the rejection left no trace: the state matches an order with the same rejections, or the accepted request alone. */
+/** Whether a rejected request left no trace: the state matches a sequential run with that rejection, or one without it. */
 function isRefusalClean(race: Outcome, { orders, parts }: Controls): boolean {
   const acceptanceOf = (outcome: Outcome): string =>
     answersIn(outcome)

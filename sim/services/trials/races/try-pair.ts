@@ -89,7 +89,7 @@ async function tryRuns(
   const knownFromBoot = known && (await runFromBoot(context, runs, known));
   const listed = await listOrders(trying, confirms);
   if (listed === UNRELIABLE) return listed;
-  // The search already passed the interleavings before its suspect, so try them last.
+  // Try the suspected interleaving first, and those listed before it last, since they already passed.
   const from = known ? listed.findIndex((order) => nameOf(order) === nameOf(known)) : -1;
   const passed = listed.slice(0, Math.max(0, from));
   const orders = [...(known ? [known] : []), ...listed.slice(from + 1), ...passed];
@@ -112,7 +112,7 @@ async function tryRuns(
     }
     if (tried.filter(({ verdict }) => verdict.kind === suspect.verdict.kind).length >= SUSPECTS_MAX) continue;
     const fromBoot = (order === known && knownFromBoot) || (await runFromBoot(context, runs, order));
-    // For an exceeded limit, the extra request already got through, so skip the long wait that the counter might not survive.
+    // Confirm an exceeded limit without the long wait: the extra request already got through, and the counter may expire.
     const confirmed =
       suspect.verdict.kind === "limit-exceeded"
         ? ((await judge.judgeLimit(fromBoot, suspect.verdict.difference, true)) ?? NOT_REPEATED)

@@ -111,13 +111,13 @@ export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Rep
 }
 
 /**
- * Finds a token, link or key that both requests received, although sequentially only one does. A response grants nothing if it
- * only acknowledges, echoes its request, describes the changed row, or returns data that a read returns too.
+ * Finds a token, link or key that both racing requests received, although in sequence only one does. Values that a response
+ * merely echoes, that describe the changed row, or that a read also returns do not count.
  */
 export function grantIn(race: Outcome, controls: Controls): { readonly field: string } | null {
   const [a, b] = answersOf(race.observation);
   if (a === undefined || a.request.f !== b?.request.f) return null;
-  // HTTP allows repeating a DELETE, so its response is never a single-use grant.
+  // Skip DELETE requests. HTTP allows repeating them, so their responses never hold a single-use value.
   if (
     race.observation.calls.some(({ from, request }) => from === CLIENTS && request.kind.startsWith("DELETE "))
   )
@@ -155,7 +155,7 @@ function givenTo(
     !isTime(value) &&
     !sent.includes(value) &&
     !shown.has(value);
-  // Plain words may be a constant in the code, such as a status, unless they are a phrase that a client sent.
+  // Whether a value is user data. Plain words may be a constant such as a status, unless a client sent that phrase.
   const isData = (value: unknown): value is string =>
     isNews(value) && (!WORDS.test(value) || (value.includes(" ") && sentValues?.has(value) === true));
 

@@ -48,7 +48,7 @@ async function readsOtherRows(reads: Reads): Promise<boolean> {
     const [isAbsence, isCheck] = [read.answer?.noChange === "no-match", of.calls.indexOf(read) < writeAt];
     const showsRow = keys.every((key) => wordsIn([read.answer?.summary, read.answer?.body]).includes(key));
     if (!isAbsence && (!isCheck || showsRow || effects.some(({ count }) => count > 0))) continue;
-    // A repeated sign-up is rejected at its first check, and never reaches the others.
+    // If the repeat never reaches this read, as when a sign-up fails its first check, assume that an empty check qualifies.
     if (!((await changedReads(reads, of, of))[at] ?? (isAbsence && isCheck))) return true;
   }
   return false;
@@ -114,7 +114,7 @@ function forSameName(reads: Reads, other: Surveyed): Promise<Found> {
   return firstExclusive(reads, pairs, `no name was accepted by both it and ${labelOf(other.request.f)}`);
 }
 
-/** Lists the reads that could suffer write skew, and adds a pair for each competing request that `options.pairs` lacks. */
+/** Lists the reads that could suffer write skew, and adds a pair for each competing request that is not yet in `options.pairs`. */
 export async function meetReadObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.ofTests === undefined ? survey.operations.filter(({ isRead }) => !isRead) : [];

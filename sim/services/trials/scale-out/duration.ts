@@ -75,14 +75,14 @@ async function ofAnswer(
     await replay(context, script, writeCount);
     return isOverAfter(ms);
   }
-  // An accepted write cannot simply be repeated, since it may itself cause the next one to be rejected.
+  // Only reads and rejected writes can be resent without a restart: an accepted write may get its own repeat rejected.
   const isRepeatable = isRead || rule === "refused-by-replica";
   if (isRepeatable) await replay(context, script, after);
   const duration = await (isRepeatable
     ? watch(context, LOOKS_MS, isOverAfter)
     : watch(context, FEW_LOOKS_MS, (_, waitedMs) => isOverAnew(after, waitedMs)));
   if (duration.end !== "heals" || rule === "refused-by-replica") return duration;
-  // Distinguish healing from expiry: an expired token is also rejected without the request that revokes it.
+  // If the difference also ends without the request under test, as with an expired token, it expired and did not heal.
   return (await isOverAnew(script.main, duration.waitedMs)) ? { ...duration, end: "expires" } : duration;
 }
 
@@ -115,7 +115,7 @@ async function ofRead(
   if (duration.end === "heals" && hasMoved)
     return differ(now, other) && duration.seenMs === 0 ? null : duration;
   if (isCount) {
-    // A cached number is computed again after a restart, and a counter is lost.
+    // Restart to tell a cached number, which is recomputed, from an in-memory counter, which is lost.
     const known =
       readingOf(await replay(context, script, script.main + 1), request).after[1 - instance] ?? other;
     await runner.effects.restartPrograms();

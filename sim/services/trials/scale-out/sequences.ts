@@ -54,7 +54,7 @@ export function listSequences(
     });
   }
 
-  /** Sends the other writes before and after the request, so that they fill the first instance's memory and then rely on it. */
+  /** Builds a sequence that sends other writes before the request, to fill an instance's memory, and again after it. */
   function amongOthers(of: Surveyed): ListedPair[] {
     const rest = keeping.filter(
       (each) =>
@@ -134,7 +134,7 @@ function readsOfCreated(
   });
 }
 
-/** A recorded request differs with the recorded requests that precede it, so its id names the last of those. */
+/** Builds an id suffix from the last preceding recorded request, since a request's content depends on what precedes it. */
 const suffixOf = (before: readonly PlanOperation[]): string =>
   before.some(isReplayed) ? `-after-${before.findLast(isReplayed)?.id}` : "";
 

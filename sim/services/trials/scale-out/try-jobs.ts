@@ -43,7 +43,7 @@ async function compare(
   confirms: boolean,
 ): Promise<TriedPair> {
   const { runner } = context;
-  // If no write contained a traceable value, no effect can be counted.
+  // Give up if no write was accepted, or none sent a value by which the jobs' effects could be recognized.
   if (all.marks.size === 0 || !all.writes.some(({ isAccepted }) => isAccepted)) return UNTESTED;
   if ([...all.counts.values()].every(({ field, amount }) => field === null && amount < 2)) return HELD;
   const calls = runner.requester.callsSince(all.span.fromUs);

@@ -31,7 +31,7 @@ export async function specify(context: ScaleOutContext, script: Script): Promise
     runner.requireRestart();
     return specify(context, script);
   }
-  // An earlier write may have done the same thing or may forbid this request, so drop the first one and retry.
+  // If the request was rejected, an earlier write may have done the same or ruled it out, so drop the first write and retry.
   if (!isAccepted)
     return script.main === 0
       ? null

@@ -56,8 +56,8 @@ function* probes(reader: Reader, baseline: Baseline): Generator<(attempt: number
   const renewed = new Set(session.exchanges.filter(isRenewed).map(({ route }) => route.creates?.kind));
   for (const machine of session.api.machines) {
     for (const [route, inputs] of baseline.healthy) {
-      // Use only resources that the final check itself created. Older ones may be gone, or in a state that the fault-free run
-      // never tested.
+      // Use only resources that the final check created. Older ones may be gone, or in a state that was never tested without
+      // faults.
       const isFresh = route.slots.every(
         ({ kind }) => renewed.has(kind) || creatorsOf(kind).every((each) => each === route),
       );

@@ -28,7 +28,7 @@ type Keep = Parameters<RequestSource["prepare"]>[0];
 export function createApiRequests(api: Api, hasLogin: boolean): RequestSource {
   const { routes } = api;
   const pool = new ResourcePool(api);
-  // Only the first operations in the list are explored, so at most `READS_FIRST` reads come before the writes.
+  // List at most `READS_FIRST` reads before the writes, because only the first operations in the list are tested.
   const all = routes.filter(({ method }) => method === "GET");
   const isCreated = ({ kind }: Route): number => Number(routes.some(({ creates }) => creates?.kind === kind));
   const reads = all.length > READS_FIRST ? all.toSorted((a, b) => isCreated(b) - isCreated(a)) : all;

@@ -133,8 +133,8 @@ export function createRelations(writes: readonly Exchange[], creations: readonly
         .flat()
         .some((key) => sentBy(b).flat().includes(key)),
     reaching(candidates, labelOf) {
-      // Propagate each write from its targets to everything they own. A node keeps at most two writes, so each edge is followed
-      // at most twice.
+      // Mark each write's targets and all that they own. A resource keeps at most two marks, so each link is followed twice at
+      // most.
       const [changed, passed, taken] = [createMarks(labelOf), createMarks(labelOf), createMarks(labelOf)];
       for (const write of candidates) {
         const reached: Mention[] = [...(targets.get(write) ?? []), inCollections(write)];

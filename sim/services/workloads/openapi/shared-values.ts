@@ -7,7 +7,7 @@ const IDENTIFYING = /^(?:title|name|slug|user_?name|e-?mail|login|handle|code|sk
 /** Free-text fields, which services do not look up and which therefore cannot cause a conflict. */
 const FREE_TEXT = /pass|body|text|content|description|comment|message|note|bio|summary|first|last/i;
 
-/** Returns `first` with the identifying fields of `second`. Undefined if there are none, or no other string could conflict. */
+/** Returns `first` with the names and ids of `second`. Undefined if there are none, or no shared string is left to conflict. */
 export function withOtherNames(first: unknown, second: unknown): unknown {
   const fields = Object.entries(fieldsOf(first));
   const [envelope, inner] = fields[0] ?? [""];

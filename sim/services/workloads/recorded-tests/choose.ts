@@ -45,7 +45,7 @@ export function chooseReplays(requests: readonly TestRequest[]): TestRequest[] {
 export const trialRequestOf = (f: string, id = f): TrialRequest => ({ f, key: "k1", input: id });
 export const stateBefore = (id: string): TrialRequest => trialRequestOf(LOAD_STATE, id);
 
-/** Picks one request of each kind, reads first. A rejected request counts if it stores something, as a failed login may. */
+/** Picks one request of each kind, reads first. A rejected request is included if it stores something, as a failed login may. */
 export function distinctOf(requests: readonly TestRequest[], replays: Replays): Map<string, TestRequest> {
   const distinct = new Map<string, TestRequest>();
   for (const request of requests.toSorted((a, b) => Number(b.isRead) - Number(a.isRead))) {

@@ -107,7 +107,7 @@ export async function firstRun(client: Client, given: TestFile, options: Target 
       run = plain;
     }
   }
-  // Ignore a variable that the service lacks, since both may read it from the same file, unless its value mentions "test".
+  // List database variables that differ from the service's. Skip those that it lacks, unless their value mentions "test".
   const { serviceEnv } = options;
   const differing = Object.entries(run.env)
     .filter(([variable, value]) => STORAGE_VARIABLE.test(variable) && value !== serviceEnv[variable])

@@ -44,7 +44,7 @@ const SPIES = [
 ];
 const OF_VITEST =
   "waitFor waitUntil stubEnv unstubAllEnvs stubGlobal unstubAllGlobals hoisted mockObject defineHelper isFakeTimers getRealSystemTime getMockedSystemTime";
-/** Methods that safely do nothing: cleanup hooks call them even if nothing was faked, and tests get three attempts anyway. */
+/** Mock methods that can do nothing here: cleanup hooks call them even if nothing was faked, and tests are retried anyway. */
 const NEEDLESS = /^(?:useRealTimers|clearAllTimers|unmock|doUnmock|resetConfig|retryTimes)$/;
 const SNAPSHOTS = [
   "toMatchSnapshot",

@@ -252,7 +252,7 @@ class PostgresServer {
    */
   private leaveSession(next?: Session): boolean {
     if (this.current === null) return false;
-    // Hiding and dropping session objects needs superuser rights, so the settings must be reset if there may be such objects.
+    // Reset the settings if the session may own temporary or named objects, since hiding those needs superuser rights.
     const hasObjects = this.used.has("temporary") || this.used.has("named");
     const areKept = this.current.settings.leave(this.ask, hasObjects ? undefined : next?.settings);
     this.objects.leave(this.current.pid);
@@ -316,7 +316,7 @@ class PostgresServer {
       ),
     );
     const end = answer.findLast(({ type }) => type === "Z");
-    // Preparing a statement must not block other sessions, even if the client then goes silent.
+    // If the client only prepared a statement, release the database, so that a silent client cannot block other sessions.
     const isPrepared =
       end === undefined &&
       this.holder === null &&

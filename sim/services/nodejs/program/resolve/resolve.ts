@@ -94,7 +94,7 @@ function allowsJs(file: string): boolean {
   try {
     return tsconfigOf(file).options.allowJs === true;
   } catch {
-    // A deployed build may lack the package that its tsconfig.json extends.
+    // Treat an unreadable tsconfig.json as not allowing JavaScript. A deployed build may lack the package that it extends.
     return false;
   }
 }

@@ -6,7 +6,7 @@ import type { RawResponse } from "../response-parts.ts";
 export type FormField = readonly [name: string, value: string | { readonly $file: string }];
 
 export interface RecordedRequest {
-  /** The number of times that the `record` command had run before the run that captured this request. */
+  /** The zero-based number of the recording session that captured this request. */
   readonly session?: number;
   /** When the response arrived (or, failing that, when the request was sent), in milliseconds since 1970. */
   readonly atMs?: number | undefined;

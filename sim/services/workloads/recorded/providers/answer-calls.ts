@@ -175,7 +175,7 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       for (const each of key === undefined ? [] : newestFirst(last))
         if (each.name === kind.name && keyOf(each.call) === key) return answers.get(each) as RecordedAnswer;
       const entry = entryOf(kind, call, callsAbout(relations, last));
-      // Seed reads by the object's ids, so that reading the same object always returns the same values.
+      // Derive a read's random seed from the object's ids, so that reading the same object always returns the same values.
       const ids = [...relations.origins].flatMap(([place, [, first]]) =>
         first.startsWith("made.") ? String(call.values.get(place)) : [],
       );

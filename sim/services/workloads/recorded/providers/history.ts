@@ -28,7 +28,7 @@ export interface Relations {
   readonly ids: ReadonlyMap<string, string>;
 }
 
-/** Shorter strings chosen by the service match only within the same field, since they may be equal by coincidence. */
+/** A shorter string counts as the same id only if it appears in the same field, since it may be equal by coincidence. */
 const DISTINCT_LENGTH_MIN = 4;
 
 export const isIdName = (name: string): boolean => /(?:^|[_-])ids?$|^ID$|[a-z]I[Dd]s?$/.test(name);

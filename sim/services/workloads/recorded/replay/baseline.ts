@@ -150,7 +150,7 @@ export async function measureBaseline(
     ({ creation, deletion }) => (deletion ?? creation).template.step.name,
   );
   const durable = new Map([...created.writes].map(([name, { result }]) => [name, result]));
-  // Count a deletion only if the read shows the resource when it exists. Otherwise it could not detect a reappearance.
+  // Check a deletion later only if a read shows the resource while it exists, since otherwise its return would go unseen.
   const deleting = new Set(
     [...deleted.writes].flatMap(([name, { creation }]) =>
       durable.get(creation.template.step.name) === "shown" ? name : [],

@@ -35,7 +35,7 @@ const REPEATED_WRITES_MAX = 12;
 /** For a rejected request, at most this many values from earlier responses are replaced with the recorded value in turn. */
 const UNLINKED_MAX = 6;
 
-/** Lists variants of a request to try, unchanged first. A small number may equal an earlier response's id by coincidence. */
+/** Lists variants of a request, unchanged first. Some keep a small recorded number, which may match an id only by chance. */
 function adjustmentsOf(template: Template): Adjustment[] {
   const doubtful = linksOf(template).flatMap(({ key, recorded }) =>
     /^\d{1,5}$/.test(String(recorded)) ? key : [],
@@ -243,7 +243,7 @@ export class Checkpoints implements RecordedSession {
       };
       if (builder.copyOf(source, own, own) !== undefined) continue;
       let copy = await this.copy(send, source, own);
-      // Only the owner of a shared group can invite the second user to it.
+      // If the second user's request failed, send it as the first user, since only a group's owner can invite others to it.
       if (copy === null && owner === 2 && this.joinsSharedAndCopy(source, own, choice))
         copy = await this.copy(send, source, { ...own, user: 1 });
       if (copy !== null) before = before.concat(copy);
@@ -251,7 +251,7 @@ export class Checkpoints implements RecordedSession {
     return before;
   }
 
-  /** Picks the earlier writes to repeat. The first user repeats only writes to a new resource, such as paying a second order. */
+  /** Picks the earlier writes to resend. The first user resends only writes to a new resource, such as paying a second order. */
   private writesToRepeat(
     template: Template,
     { user, shares }: RequestChoice,

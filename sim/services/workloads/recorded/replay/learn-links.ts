@@ -147,7 +147,7 @@ async function* attemptsOf(
   let informative = first;
   for (const template of withOtherOrigins(finder, best, recorded, first)) {
     yield { template, recorded };
-    // Reaching validation means that this origin was accepted.
+    // If the request now fails body validation instead, the service has accepted this origin.
     if (isInvalid(last()) && !isInvalid(first)) {
       [best, informative] = [template, last()];
       break;

@@ -13,7 +13,7 @@ import type { Caller } from "./user.ts";
 export const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
 const CANDIDATES_MAX = 6;
 const REQUESTS_MAX = 400;
-/** The experiments' logical clock starts here. It seeds generated values, which must differ from those of the replay. */
+/** The first logical time for these test requests. It seeds their generated values, which must differ from the replay's. */
 const OWN_TIME = 1e6;
 
 export interface NumberLinker {
@@ -87,7 +87,7 @@ function equalIds(
   const { content, place } = slot;
   const equal = created.filter(({ value }) => String(value) === String(valueOf(slot, sent)));
   if (content.kind !== "link") return isConstant(slot) ? equal : [];
-  // In `/users/2/cancel-booking`, the 2 may be a booking id that only happens to equal a user id.
+  // Doubt an id taken from the sign-in: in `/users/2/cancel-booking`, 2 may be a booking id that happens to equal a user id.
   if (templates.get(content.step)?.step.isSignIn === true) return equal;
   const own = equal.find(({ step }) => step.name === content.step);
   const isClear = own === undefined || equal.length === 1 || sharesKind(place, sent.template.step, own);

@@ -83,7 +83,7 @@ export function withUnlinkedValues(template: Template, script: Template): Templa
   return [unlinked, ...withOtherValues(unlinked).slice(-1)];
 }
 
-/** Variants for a write that fails when repeated: a field that must be unique may have been given its recorded value needlessly. */
+/** Variants that regenerate recorded values, for a write that fails when repeated because a field must be unique. */
 export function withFewerRecorded(template: Template): Template[] {
   const taken = template.slots.filter(({ replaced }) => replaced?.kind === "made-up").slice(0, SINGLES_MAX);
   const restored = (chosen: readonly Slot[]): Template => ({

@@ -25,7 +25,7 @@ export function readerOf(creation: Template, service: Service): Template | undef
   );
 }
 
-/** Sends a request template against a specific resource. */
+/** Sends a request template with the ids of the given resource. */
 export function playAbout(
   player: Player,
   template: Template,

@@ -74,7 +74,7 @@ export async function seeEffects(
   for (const [at, template] of working.entries()) {
     const { name } = template.step;
     if (!isReady(template, known, service) || (template.isRead && !linked.has(name))) continue;
-    // The service may keep its state in memory, so also compare reads before and after the write.
+    // Whether a request can show the state before and after the write. This reveals writes that change only memory.
     const isView = (each: Template): boolean =>
       (each.isRead || isReadOnlyPost(each.step) || (isSocketQuery(each) && each !== template)) &&
       !isListener(each.label) &&
@@ -100,8 +100,8 @@ export async function seeEffects(
       if ((await viewOf(read)) !== view) seen.add(name);
     }
   }
-  // Also check earlier sends, since an update may change data only the first time. Delayed changes may be another request's, so
-  // skip them.
+  // Also check earlier sends of each write, since an update may change data only the first time. Delayed changes are skipped, as
+  // they may be another request's.
   const sentOnce = [...service.templates.values()].filter(({ isSetup }) => isSetup === true);
   for (const template of [...working, ...sentOnce])
     if (!template.isRead && (hadEffect(template) || isReadBack(template, accepted())))

@@ -72,7 +72,7 @@ const smallNumber: Rule = {
   appliesTo: ({ text }) => /^\d{1,9}$/.test(text),
   fits(use, offer) {
     const { place, request } = use;
-    // `product: 7` refers to a product, but `quantity: 7` does not refer to the request's resource.
+    // If the field is not named like an id, its name must match the resource type: `product: 7` may, `quantity: 7` does not.
     if (!namesResource(place)) {
       if (!isIdOffer(offer)) return false;
       const { method, path } = offer.step;

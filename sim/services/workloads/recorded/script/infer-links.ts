@@ -70,7 +70,7 @@ export class Linker {
 
   readonly isOffered = (text: string): boolean => (this.offers.get(text)?.length ?? 0) > 0;
 
-  /** Records values that later requests may reuse. `replaced` ones became placeholders, and the client generated `chosen` ones. */
+  /** Records values that later requests may reuse. `replaced` values became placeholders; the client generated `chosen` ones. */
   note(
     step: RecordedStep,
     { request, reply }: Attributed,

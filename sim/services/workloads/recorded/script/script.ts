@@ -11,7 +11,7 @@ export interface RecordedStep extends HttpRequest {
   readonly account: string;
   /** Whether the request is part of the sign-in sequence, which each user sends first. */
   readonly isSignIn: boolean;
-  /** Whether the request ends the session. Only the race and fault searches send such requests, since they can undo them. */
+  /** Whether the request ends the session. It is sent only in race and partial-failure tests, which can undo it. */
   readonly isSignOut?: boolean | undefined;
   /** Whether this is a socket message that must be sent before later messages on the same socket. */
   readonly isSubscription?: boolean;

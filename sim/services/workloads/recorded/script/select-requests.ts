@@ -13,7 +13,7 @@ export interface RecordedExchange {
   /** The request, with all of its recorded headers. */
   readonly request: HttpRequest;
   readonly reply: Reply | undefined;
-  /** The number of times that the `record` command had run before the run that captured this request. */
+  /** The zero-based number of the recording session that captured this request. */
   readonly session?: number | undefined;
   /** Whether the service rejected the request. Later requests take no values from a rejected one. */
   readonly isRejected?: boolean;

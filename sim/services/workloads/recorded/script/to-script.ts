@@ -194,7 +194,7 @@ function setupOf(drafts: readonly Draft[]): Set<Draft> {
   const writes = drafts.filter(({ step, role }) => !isRead(step) || role === "login");
   const first = writes.findIndex(({ role }) => role === "login" || role === "sign-up");
   if (first < 0) return new Set();
-  // If a logout or many writes precede the login, the user already had a session, so the login does not end the setup.
+  // Find the login that ends the setup. One that follows a logout or many writes does not, as the user had a session before.
   const entrance = drafts.findIndex(({ role }) => role === "login" || role === "logout");
   const at = drafts[entrance]?.role === "login" ? writes.indexOf(drafts[entrance]) : -1;
   const loginAt = at - first > WIZARD_STEPS_MAX ? -1 : at;
@@ -374,7 +374,7 @@ export function targetOf(step: RecordedStep): string {
   return JSON.stringify([account, inPath, inQuery.replaceAll(/\b1\d{12}\b/g, ""), inBody]);
 }
 
-/** @param all also includes the dropped steps, which are restored only if a kept step takes a value from them */
+/** Drops repeated requests. @param all also has the steps dropped earlier, which are restored if a kept step needs a value */
 function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): RecordedStep[] {
   const counts = new Map<string, number>();
   const needed = new Set<string>();
@@ -382,7 +382,7 @@ function withoutRepeats(steps: readonly RecordedStep[], all: readonly Draft[]): 
   const setUpAt = steps.findLastIndex((step) => step.isSignIn && !isRead(step));
   const workAt = steps.findIndex((step) => !step.isSignIn && !isRead(step) && step.onlyIfStored !== true);
   for (const [at, step] of steps.entries()) {
-    // Allow a write to repeat, since the second may concern another resource, as when two orders are each paid.
+    // The key by which repeats are counted. A write may repeat, since it may concern another resource, such as a second order.
     const form = `${step.isSignIn} ${formOf(step)}`;
 
     // Drop login and setup pages, which redirect a signed-in user away.
@@ -415,7 +415,7 @@ function readsOfOtherRows(
   return [...groupBy(others, targetOf).values()].map(([first]) => first);
 }
 
-/** Returns one of each distinct rejected write, and all repeated writes, since a purchase may need the third top-up. */
+/** Returns each distinct rejected write once, and all accepted repeats, since a purchase may need all earlier top-ups. */
 function otherWritesAmong(
   essential: readonly RecordedStep[],
   steps: readonly RecordedStep[],

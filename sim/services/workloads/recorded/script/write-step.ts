@@ -86,7 +86,7 @@ export class StepWriter {
     for (const [at, { request, isRejected }] of exchanges.entries()) {
       const label = isRead(request) || isRejected === true ? undefined : labelOf(request);
       for (const { text, place } of values[at] ?? []) {
-        // Compute slugs up front, since a client may check whether a slug is free before it sends the title.
+        // Derive slugs from titles in advance, since a client may check whether a slug is free before it sends the title.
         if (place.part === "body" && /\w \w/.test(text) && !sources.has(text))
           this.slugs.add(text.toLowerCase().replaceAll(/\W+/g, "-").replace(/-$/, ""));
         if (label === undefined || place.part !== "body" || !/^[\p{L}_/-]+$/u.test(text)) continue;
@@ -201,7 +201,7 @@ export class StepWriter {
       return standIn ?? value;
     if (REQUEST_ID.test(name) && part !== "path") return "{{uuid}}";
     const { request } = exchange;
-    // A value that becomes a constant, such as `{{sample.700}}`, is the same in every request, so it does not count as private.
+    // A value is not private if it is replaced by a constant such as `{{sample.700}}`, which is the same in every request.
     const mustBeHidden = standIn !== undefined && (part === "path" || !isSample(standIn));
     const link = this.linker.linkTo(value, place, request, mustBeHidden);
     if (link !== undefined) return link;
@@ -327,7 +327,7 @@ export class StepWriter {
     // Require a variable only for values that may be keys, since the machine file cannot be loaded without it.
     const isOfService = Object.values(this.facts.env).includes(text);
     if (!isOfService && !isRandom(text) && !UUID.test(text)) return standIn;
-    // Limit the number of variables per header, since its value may differ in every request.
+    // Each distinct value of a header becomes an environment variable. Limit them, since every request may have its own.
     const values = this.headerValues.get(name) ?? [];
     if (!values.includes(text)) this.headerValues.set(name, [...values, text]);
     const index = values.includes(text) ? values.indexOf(text) : values.length;

@@ -107,7 +107,7 @@ class Bash {
     const script = parse(text);
     const queue: [SyntaxNode, number | undefined][] = [[script, undefined]];
     for (const [node, outer] of queue) {
-      // A nested script with its own source has its own offsets, so errors use `outer`, its offset in the text.
+      // A nested script's offsets refer to its own source, so report its errors at `outer`, its offset in the whole text.
       const [error] = node.type === "Script" ? (node.errors ?? []) : [];
       if (error !== undefined) return outer ?? error.pos;
       if (node.type === "HereDoc" && node.closing === undefined) return outer ?? node.pos;
