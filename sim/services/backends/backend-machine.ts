@@ -13,7 +13,7 @@ export interface BackendRun extends TroubleSource {
   readonly names: () => Names;
   /** Whether an idle server may skip its background timers. False when replaying a plan saved without the `idle-sleep` rule. */
   readonly sleepsWhenIdle: boolean;
-  /** Whether an idle server's periodic work may be delayed. Plans saved without the rule `slow-idle-ticks` keep the old behaviour. */
+  /** Whether an idle server's periodic work may be delayed. False for a plan saved without the `slow-idle-ticks` rule. */
   readonly hasSlowTicks?: boolean;
   /** Ends the run with an error, for a failure that is no bug of the system under test. */
   readonly abort: (error: Error) => void;

@@ -162,7 +162,7 @@ function sourcesOf(calls: readonly LiveCall[]): (call: LiveCall) => SourceLine |
   }
   const files = new Map<string, string[]>();
   function mentions({ file, line }: SourceLine, word: string): boolean {
-    // The file may have existed only on a simulated disk.
+    // Treat a missing file as empty, since it may have existed only on a simulated disk.
     if (!files.has(file)) files.set(file, readOrEmpty(file).split("\n"));
     // The arguments may be on the next line.
     const [own = "", next = ""] = files.get(file)?.slice(line - 1, line + 1) ?? [];

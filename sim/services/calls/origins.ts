@@ -202,7 +202,7 @@ export class Origins {
     const distinct = settled.filter((origin, at) => at === 0 || !isSame(origin, settled[at - 1] as Origin));
     const paired = [settled, distinct].find(({ length }) => length === ended.length);
     for (const [at, call] of ended.entries()) {
-      // A pool may also wake the next caller in its queue, so prefer the oldest origin.
+      // Fall back to the oldest origin, because a pool may also have woken the next caller in its queue.
       const [oldest] =
         ended.length === 1 || distinct.length === 1 ? distinct.toSorted((a, b) => a.order - b.order) : [];
       const found = paired?.[at] ?? distinct.find((origin) => isSame(origin, call.origin)) ?? oldest;

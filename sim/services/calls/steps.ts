@@ -50,7 +50,7 @@ export class Sender {
     this.socket = socket;
   }
 
-  /** The fault actions for the bytes that are currently being written. */
+  /** The actions with which a fault can drop or delay the bytes that are being written. */
   readonly outgoing: Outgoing = {
     receiver: () => this.instance.machine.sockets.nameOf?.(this.socket.remote.address) ?? null,
     lose: () => this.socket.hinder?.("lost"),

@@ -135,7 +135,7 @@ export class EffectWatcher {
     }
   }
 
-  /** Starts recording at the first client operation, or, for a server that is down then, before it next serves a client. */
+  /** Starts recording changes at the first client operation. A server that is down then starts before its next client. */
   operationBegins(): void {
     if (this.hasBegun) return;
     this.hasBegun = true;

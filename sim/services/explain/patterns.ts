@@ -191,7 +191,7 @@ function racesOf(write: Call, index: CallIndex): Pattern[] {
         read.answer?.status === "nil" && reads.some(({ id, to }) => id > read.id && to !== read.to);
       let weight = isSameTarget ? 0.4 : 0.3;
       if (isLostUpdate && !isDoubleFill) weight = usesResult(write, read) ? 1 : 0.6;
-      // A stale copy loses no data, so it weighs less than a lost update, and less still if a later write replaces it.
+      // Storing a stale copy loses no data, so score it below a lost update, and lower still if a later write replaces it.
       else if (isStaleCopy) weight = index.isOverwritten(write) ? 0.6 : 0.8;
       const context = [sameRead, invalidation, index.commitOf(other), index.commitOf(write)].filter(
         (call) => call !== undefined,

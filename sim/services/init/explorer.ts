@@ -121,7 +121,7 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
       const { $recorded } = client.declared as { readonly $recorded?: Recording["settings"] };
       const settings = recording === undefined ? $recorded : { source: recording.path };
       if (settings === undefined || load === undefined) return exploreApi(caller, leads);
-      // Explore only if a login is needed, because exploring could create the accounts that the recording wants to sign up.
+      // Probe the API only if a login is needed, since probing could create the accounts that the recording signs up.
       const needsLogin = recording?.hasSignIn === false || answered.headers !== undefined;
       const { login } = needsLogin ? await exploreApi(caller, leads) : { login: undefined };
       await waitUntilReady(caller, healthPath);

@@ -67,21 +67,21 @@ function longSecret(complaint: string): string {
 
 /** If any one of these holds, the variable is set to its `placeholder`. */
 const REASONS_TO_SET: readonly ((signs: Signs) => boolean)[] = [
-  // No login works, and the variable holds an API key.
+  // Set the variable if it holds an API key and no login works.
   ({ name, lacksLogin, isWanted }) => lacksLogin && isWanted && KEY_VARIABLE.test(name),
   ({ isNamed }) => isNamed,
-  // The program failed on an undefined path, which may be its home folder.
+  // Set `HOME` if the program failed on an undefined path, which may be its home folder.
   ({ name, isDown, errorText }) =>
     name === "HOME" && isDown && /"paths?(?:\[\d\])?" argument/.test(errorText),
-  // The variable holds the address of a server that the program did not reach.
+  // Set the variable if it holds the address of a server that the program did not reach.
   (signs) => isOfUnreachedServer(signs) && (isAddress(signs.name) || signs.name.endsWith("PORT")),
-  // The variable holds the name of a database that the program did not reach.
+  // Set the variable if it holds the name of a database that the program did not reach.
   (signs) =>
     isOfUnreachedServer(signs) &&
     signs.kind !== "redis" &&
     /(?:NAME|DATABASE|DB)$/.test(signs.name) &&
     !signs.name.includes("USER"),
-  // The variable holds the login of an SQL database that the program did not reach.
+  // Set the variable if it holds the login of an SQL database that the program did not reach.
   (signs) =>
     isOfUnreachedServer(signs) &&
     signs.kind !== "redis" &&
@@ -90,17 +90,17 @@ const REASONS_TO_SET: readonly ((signs: Signs) => boolean)[] = [
   // The program failed, and the variable holds a secret or a mail account.
   (signs) =>
     (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
-  // Be careful with expiry times that config libraries read: they may have hidden defaults, and reject the wrong unit.
+  // Set an expiry time that a library reads only if the error mentions it, since it may have a default or need another unit.
   (signs) =>
     signs.name.includes("EXPIR") &&
     (!signs.readAt.includes("node_modules") || /expiresIn|\bexpires\b|maxAge/.test(signs.errorText)) &&
     mayHaveFailedFor(signs),
-  // The program reported an invalid URL, and the variable holds an address.
+  // Set the variable if it holds an address and the program reported an invalid URL.
   (signs) =>
     isOwnSetting(signs) &&
     isAddress(signs.name) &&
     /Invalid URL|parse URL|ENOTFOUND undefined/.test(signs.errorText),
-  // The program does not listen, and the variable holds its port.
+  // Set the variable if it holds the program's port and the program is not listening.
   ({ name, kind, isWanted, isDown }) => isWanted && isDown && name.endsWith("PORT") && kind === undefined,
 ];
 

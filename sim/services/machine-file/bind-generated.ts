@@ -146,7 +146,7 @@ function performerOf(
         return (perform ??= workload.trials?.start(clientFor(declared)))?.(call as WorkloadCall);
       if (!Object.hasOwn(workload.operations, call.f)) return undefined;
       const { id, atMs } = call as WorkloadCall;
-      // Skip operations that faults delayed into the final phase, and a final operation that shrinking moved too early.
+      // Only the final check runs in the last phase. Skip it if it was moved earlier, and skip others delayed into it.
       const isFinal = id === FINAL_ID;
       if (isFinal !== atMs >= plan.phases.settleMs && call.f !== deployment.audit)
         return Promise.resolve({ skipped: isFinal ? "too early" : "too late" });

@@ -48,7 +48,7 @@ export async function surveyed(
   const system = hashOf(JSON.stringify([workloadKey, systemKeys]));
   return found.map((catalog) => ({
     ...catalog,
-    // Drop the list of unreached writes after a source edit, because its line numbers may be stale.
+    // After a source edit, drop the list of write statements that never ran, because its line numbers may be stale.
     ...(tracked.isRenewed === true && { unreached: [] }),
     code: { system, shared, byOperation, isRenewed: tracked.isRenewed },
   }));

@@ -25,7 +25,7 @@ function commandOf([reply, name, script]: RegExpExecArray): string {
 }
 
 export interface RefusalLoops {
-  /** Listens to the client machine's writes. Each request allows some more rejected commands. */
+  /** Listens for client requests. Each one raises the number of rejected commands that is tolerated. */
   readonly requested: WriteListener;
   /** Returns a listener that counts the error replies sent by a `cache()` machine. */
   repliesOf(machine: MachineEnv, service: string): WriteListener;

@@ -62,7 +62,7 @@ function failed(report: (instance: StartedInstance) => void, error: unknown): vo
   report(instance);
 }
 
-/** Installs and removes the patches for a run. Its list of leaks stays empty, because simulated programs cannot do real I/O. */
+/** Installs and removes the patches to Node for a run. It reports no real I/O, because simulated programs cannot do any. */
 export function createSharedRuntime(): Tripwire {
   let others: readonly (readonly [event: string, others: readonly Listener[]])[] | null = null;
   const isolation = new Isolation();

@@ -52,8 +52,7 @@ export function propertiesOf(rows: readonly DocumentRow[], groups: readonly Find
       [runCount, "run"],
     ] as const;
     const tests = amounts.flatMap(([amount, noun]) => (amount === 0 ? [] : counted(amount, noun))).join(", ");
-    // A scenario can serve several checks, such as partial failures and duplicates. Attribute its warnings only to its first
-    // check.
+    // A scenario can serve several checks, such as partial failures and duplicates. Count its warnings only under the first.
     const leading = trials.filter(({ scenario }) => checks.includes(trialChecksOf(scenario)[0] ?? ""));
     const isEarlierReport = rows.every(({ tally }) => tally.routes === undefined);
     const facts: Readonly<Record<Property["verdict"], boolean>> = {

@@ -10,7 +10,7 @@ import { count, span } from "../../campaign/report/text/units.ts";
 import { type TrialCounts, trialCountsOf, unracedIn } from "../../campaign/trials/trial-tally.ts";
 
 const NAMES_MAX = 8;
-/** A kind of bug that the report mentions only if some runs begin after the service's first start. */
+/** Reported as untested if some runs skip the service's first startup by beginning from its saved state. */
 const FIRST_START = "bugs in the first start";
 
 /** Summarizes each variant of the system across all scenarios. Empty for systems that are not services. */
@@ -91,7 +91,7 @@ function listedCounts<Counts extends TrialCounts>({
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
-/** Summarizes in one phrase the kinds of bugs that need random faults, for users who ran only searches. JSON reports keep the list. */
+/** Replaces the untested kinds of bugs that need random faults with one phrase. JSON reports keep the full list. */
 function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   const joined = tested.notLookedFor.filter((kind) =>
     BUG_KINDS.some(({ name, checks }) => name === kind && !checks.some(isTrialCheck)),

@@ -197,7 +197,7 @@ export class SystemUnderScript implements ScriptSystem<SystemApi> {
     return calls;
   }
 
-  /** Hides the calls that no model covers from built-in invariants. The user's invariants run only after the final audit. */
+  /** Hides unmodeled calls from built-in invariants, and runs the user's invariants only after the final state check. */
   adaptInvariant(invariant: Invariant): Invariant {
     const { invariants = [], definition } = this.prepared.system;
     const isOwn =

@@ -94,7 +94,7 @@ export function warningOf(
 
 const heldPairs = () => import("../machine-file/changes/held-pairs.ts");
 
-/** `--changed` records the pairs that pass. Other searches erase a failing pair's record, so `--changed` cannot skip it. */
+/** Tests request pairs. With `--changed`, saves those that pass. Otherwise, clears a failing pair's saved pass. */
 export async function runPairs(task: BatchTask, registry: Registry, control: Control): Promise<BatchResult> {
   const { policy } = task.job;
   const catalog = task.job.trials as TrialCatalog;
@@ -153,8 +153,7 @@ async function searchPairs(task: BatchTask, registry: Registry, control: Control
   function add(seed: number, own: JobTally): void {
     if (hasFailed(task, own, isExpected)) failedSeeds.push(seed);
     tally = mergeTallies(tally, own);
-    // Reset at each block boundary, so that `--changed`, which merges blocks of pairs, reports the same suspects as a full
-    // search.
+    // Forget confirmed causes after each block of pairs, so that `--changed`, which merges blocks, reports what a full run does.
     if (seed % PAIRS_PER_RUN === 0) confirmedCauses.clear();
   }
 

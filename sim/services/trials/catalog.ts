@@ -46,7 +46,7 @@ interface Listing extends CatalogOptions {
   readonly uncaptured: readonly string[];
 }
 
-/** The test cases of one scenario. */
+/** The test cases that were listed for one scenario. */
 interface Listed {
   readonly pairs: readonly ListedPair[];
   /** The operations that may lack test cases, because the time budget ended. */

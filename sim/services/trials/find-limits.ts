@@ -10,7 +10,7 @@ import { isTime } from "./outcome.ts";
 import { type Candidate, singleNumberChanges, type Surveyed } from "./surveyed.ts";
 import { storedMovementsIn, type Trend, trendsIn } from "./trends.ts";
 
-/** Amounts are tried in powers of ten, so this many repeats of the largest accepted one exceed the limit. */
+/** Enough repeats to exceed a limit, since the amount sent is the largest power of ten that the service accepts. */
 const REPEATS_MAX = 12;
 /** The most times that a request is repeated to reach a limit that stored numbers predict, such as a stock level. */
 const DISTANT_REPEATS_MAX = 500;
@@ -74,7 +74,7 @@ export async function findLimits(
 
 export const NEAR = 2;
 
-/** `NEAR` if a few requests reach a limit, 1 if the observed numbers predict one within reach, and otherwise 0. */
+/** Scores how close a request is to a limit: `NEAR` if a few repeats reach it, 1 if more repeats probably would, else 0. */
 export async function limitProximityOf(survey: Survey, of: Surveyed): Promise<number> {
   const { reached, leads } = await findNearLimits(survey, of, () => false);
   return reached.length > 0 ? NEAR : Number(leads.some((lead) => reachableCountsOf(lead).length > 0));
@@ -86,7 +86,7 @@ const reachableCountsOf = ({ predictedCounts }: Trend): number[] =>
 const repeatsFor = (trend: Trend): number =>
   Math.max(UNSEEN_REPEATS, ...reachableCountsOf(trend).map((count) => count + 2));
 
-/** Tries a few repeats with each amount. If they reach no limit, `leads` lists the numbers that more repeats could exhaust. */
+/** Repeats a request a few times with each amount to reach a limit. Otherwise `leads` lists numbers that may run out later. */
 async function findNearLimits(
   survey: Survey,
   of: Surveyed,
@@ -172,7 +172,7 @@ function largestNumberSeen({ operations }: Survey, { calls }: Surveyed): number 
     .reduce((a, b) => Math.max(a, b), 0);
 }
 
-/** Bisects for the largest accepted power of ten. Returns null if none is accepted, and an accepted run if there is no limit. */
+/** Finds the largest accepted amount, as a power of ten. Null if none is accepted; the last run if there is no limit. */
 async function largestAcceptedPower(
   survey: Survey,
   of: Surveyed,

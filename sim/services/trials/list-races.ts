@@ -46,7 +46,7 @@ export async function listRaces(
     ? "the search ended before all of its pairs were listed"
     : "not all of its pairs were listed within --time-budget";
   const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
-  // The listing may lack a competing request if any unfinished route writes to the table.
+  // Whether a competing request may be missing, because listing was cut short for a route that writes to this table.
   const mayLackRival = ({ f, table }: Obligation): boolean =>
     unfinished.some(
       ({ request, seen }) => request.f === f || seen.effects.some((each) => each.table === table),

@@ -134,7 +134,7 @@ export function ordersOf(
   return pair.isTriedAlone === true ? [...overlaps, ...ordersAlone(a)] : overlaps;
 }
 
-/** The start offsets to try for the second request. 0 may occur twice, since opening a connection may delay the first try. */
+/** The delays after which to start the second request. 0 may occur twice, as opening a connection may slow the first try. */
 function offsetsMs({ answer: { tookMs }, waits }: Profile, isThorough: boolean): number[] {
   const count = Math.min(OFFSETS_MAX, Math.ceil(tookMs));
   const spread = isThorough ? Array.from({ length: count }, (_, at) => (at * tookMs) / count) : [tookMs / 2];
@@ -173,7 +173,7 @@ function heldCalls(held: Profile, other: Profile, sharesMemory: boolean, include
   const open = conflicting.filter(({ transaction: id }) => id !== null && id === last?.transaction);
   const isUncommitted = open.some((call) => namesIn(call, "writes").length > 0);
   const points = conflicting.slice(0, isUncommitted ? undefined : -1);
-  // The last reads before a write are the checks that it relies on.
+  // Choose the pause points just before the first write, since those reads are the checks that the write relies on.
   const firstWrite = points.findIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
   const from = Math.max(
     0,

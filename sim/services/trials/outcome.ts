@@ -106,7 +106,7 @@ export const lastNameOf = (path: string): string => plainName(path.slice(path.la
 export class Variation {
   private readonly isState: (effect: Effect) => boolean;
   private readonly bookkeeping: ReadonlySet<string>;
-  /** The field names under which reads may return the bookkeeping fields. */
+  /** The names under which responses may show fields that are not compared, such as update timestamps and row versions. */
   private readonly shownBookkeeping: ReadonlySet<string>;
   private readonly volatile = new Set<string>();
   /** The path and value pairs that were equal in two runs. */

@@ -88,7 +88,7 @@ export async function sendInOrder(
     const first = send(order.first);
     hold(first, order.at, () => send(1 - order.first));
     await requester.until(() => first.sent.ended !== null);
-    // Unawaited work may reach the pause point just after the response, for example if it must first open a connection.
+    // If the pause point was not reached, keep waiting: work that the request did not await may reach it after the response.
     if (!isAsOrdered) await requester.untilQuiet([first.operation], first.callUs);
   }
   if (followUp !== undefined) {

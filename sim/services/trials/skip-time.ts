@@ -6,7 +6,7 @@ import type { PendingTimer } from "../calls/pending-timers.ts";
 import type { Site } from "./site.ts";
 import { DAY_MS, trialClock } from "./trial-clock.ts";
 
-/** How long machines run before a pause, so that work can finish, and after it, so that they reconnect before a timer fires. */
+/** How long machines run before a time skip, to finish their work, and after it, to reconnect before a timer fires. */
 const AWAKE_MS = 35_000;
 /** The longest timer to wait for: a day, which has 25 hours when daylight saving time ends. */
 export const TIMER_MS_MAX = DAY_MS + 3_600_000;

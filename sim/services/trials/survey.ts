@@ -175,7 +175,7 @@ export class Survey {
     const states = this.checkpointsOf(source, f);
     for (const before of states)
       if ((await this.addFirst(source, f, styles, before)) === null) return undefined;
-    // The request worked during the replay, so stale in-memory data may be the cause. Clear it and retry.
+    // If the request worked when the recording was replayed, stale in-memory data may be the cause. Clear it and retry.
     if (session?.hasWorked(f) !== false) {
       this.forget(f);
       this.runner.requireEmptyMemory();
@@ -281,7 +281,8 @@ export class Survey {
     const later = writes.flatMap(({ request }) => this.ofTests?.readsAfter(request.input as string) ?? []);
     if (later.length > 0) return [...new Set(later.map((read) => this.planned(read)))];
     const named = new Set(writes.flatMap(({ request }) => referencesOf(request)));
-    // A read that makes only the calls common to all requests, such as a session lookup, may be served from memory.
+    // Used to favor reads that make only calls that the writes make too, such as a session lookup: they may be served from
+    // memory.
     const kinds = new Set(writes.flatMap(({ calls }) => calls.map(({ request }) => request.kind)));
     const score = (read: Surveyed): number =>
       2 * Number(writes.some((write) => conflict(write, read))) +
@@ -315,7 +316,7 @@ export class Survey {
     return refusals;
   }
 
-  /** A recording has one user and may have only one resource of a kind, so other choices first need extra requests to create them. */
+  /** Sends one variant of a request. If it needs a user or resource that the recording lacks, that is created first. */
   private async attempt(
     source: RequestSource,
     f: string,

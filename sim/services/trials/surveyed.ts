@@ -29,7 +29,7 @@ export type Rejection = TrialResponse & Pick<Profile, "reads">;
 export interface Surveyed extends Candidate {
   readonly source: RequestSource;
   readonly isRead: boolean;
-  /** True for a sign-in step, a logout, or a rejected request. It gets no injected faults, and is not used as a read. */
+  /** True for a sign-in, a logout, or a rejected request. These are tested for races only, and never get injected faults. */
   readonly isOnlyForRaces: boolean;
   /** Whether the request leaves state in a program's memory that later requests reveal. */
   readonly isRemembered: boolean;

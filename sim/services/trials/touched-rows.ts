@@ -21,7 +21,7 @@ export interface TouchedRow {
   readonly name: string;
   readonly effect: Effect;
   readonly isNew: boolean;
-  /** The request that created the named row, and the reads that returned its id. */
+  /** The request that created the row that `name` refers to, and the reads that returned its id. */
   readonly origins: readonly PlanOperation[];
 }
 

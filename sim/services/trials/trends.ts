@@ -100,7 +100,7 @@ export function trendsIn(
   const stored = storedMovementsIn(once).filter(({ id, step }) =>
     totals.some((total) => total.id === id && Math.round(total.step / step) === repeats.length),
   );
-  // File and SQLite reads do not appear as calls, so assume that such data may be checked.
+  // Whether the request may check this table. File and SQLite reads are not visible, so assume that it checks those.
   const mayBeChecked = (table: string): boolean =>
     checksAmong(repeats[0] ?? []).some((query) => touches(query, "reads", table)) ||
     !series.calls.some((call) => touches(call, "writes", table));

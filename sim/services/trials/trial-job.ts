@@ -15,7 +15,7 @@ import { PAIRS_PER_RUN } from "../../campaign/search/batches.ts";
 export interface SearchOptions extends Pick<SurveyOptions, "tracksCode" | "onlyFirstPairs"> {
   /** An earlier probing failure, to use instead of probing again. */
   readonly failed?: FailedSurvey | undefined;
-  /** Set if other scenarios run too. Then, if a check is set to fail and its search cannot start, the job reports an error. */
+  /** Set if other scenarios run too. A search that cannot start is then an error only if its check is set to fail the run. */
   readonly isBesideOthers?: boolean;
 }
 

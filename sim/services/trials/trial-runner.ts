@@ -121,7 +121,7 @@ export class TrialRunner {
     return effects;
   }
 
-  /** Runs `work` with a different `setupSettleMs`. Forces a restart before and after, since the setup's age must match. */
+  /** Runs `work` with a different wait after the setup. Restarts before and after, so that the setup is redone with each wait. */
   async withSetupSettled<T>(ms: number, work: () => Promise<T>): Promise<T> {
     const usualMs = this.setupSettleMs;
     this.setupSettleMs = ms;
@@ -150,7 +150,7 @@ export class TrialRunner {
     if (!this.isFresh) this.requireRestart();
   }
 
-  /** Equal for tests that begin with the same rows. Resending a `before` request creates new row ids, and so a new state id. */
+  /** Identifies the stored rows that a test begins with. Resending a preparatory request creates new rows, and so a new id. */
   get stateId(): number {
     return this.stateIds.at(-1) ?? 0;
   }
@@ -296,10 +296,7 @@ export class TrialRunner {
     await this.enter(before);
   }
 
-  /**
-   * Like `enter`, for tests that restart the programs. If the setup is reused, empties their memory, so that all such tests begin
-   * alike.
-   */
+  /** Like `enter`, for tests that restart the programs. It also clears their memory of the setup, so that all begin alike. */
   async enterAfterRestart(before: readonly PlanOperation[]): Promise<void> {
     await this.enter(before);
     if (!this.keepsSetup || !this.remembersSetup) return;

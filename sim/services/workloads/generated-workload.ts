@@ -145,7 +145,7 @@ export interface GeneratedWorkload {
   readonly invariants: readonly Invariant[];
   /** The names of the invariants that have nothing to check, according to the fault-free run. */
   readonly idleChecks: (variant: string) => readonly string[];
-  /** Supports trials (controlled race and fault experiments). Omitted if the operations cannot be sent individually. */
+  /** Lets race and fault tests send single requests. Omitted if the operations cannot be sent individually. */
   readonly trials?: {
     /** Maps each operation's name to its label, such as `POST /notes`. */
     readonly labels: ReadonlyMap<string, string>;

@@ -280,7 +280,7 @@ function createTemplate(
   const { data, server } = process;
   const { bootMs = 0 } = server;
   inServersFolder(() => data.restore(snapshot));
-  // MongoDB dies if it starts twice in the same millisecond, or draws the same name for two collections.
+  // Vary the time and seed for each start, since MongoDB dies if it starts twice in one millisecond or repeats a random name.
   const wallMs = startMs - bootMs * (1 + templateCount / 2);
   process.start({}, { seed: TEMPLATE_SEED + templateCount, wallMs });
   const untilUs = process.monoUs + bootMs * 1000;

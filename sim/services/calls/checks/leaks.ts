@@ -90,7 +90,7 @@ function* unusedConnections(run: CheckedRun, connections: readonly Calls[]): Ite
     for (const calls of group.toSorted((a, b) => lastOf(a).sentAt.order - lastOf(b).sentAt.order)) {
       const last = lastOf(calls);
       if ((run.open.get(last.connection) ?? 0) <= idleUs) continue;
-      // The activity that used the connection last may have held it until that activity ended.
+      // Find when the request that last used this connection finished, since it may have held the connection until then.
       const doneUs = run.calls.reduce(
         (us, { activity, end }) =>
           activity === last.activity ? Math.max(us, end?.at.timeUs ?? Infinity) : us,

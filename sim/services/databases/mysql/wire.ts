@@ -96,7 +96,7 @@ export interface Login {
   readonly token: Buffer;
   /** The requested database, or an empty string if the login names none. */
   readonly database: string;
-  /** The same payload with an empty token. */
+  /** The login packet's payload with its authentication token emptied. */
   readonly withoutToken: Buffer;
 }
 

@@ -112,7 +112,7 @@ export async function tryPasswords(search: LoginSearch): Promise<void> {
       const settings = { ...more, ...settingsOf(signIn, body), ...(secondUser && { secondUser }) };
       const tried = await trySettings(search, settings, account.isPrivate);
       if (tried === undefined) continue;
-      // This sign-in route works, so use only this one for the remaining accounts.
+      // This sign-in route works, so drop the other candidate routes for the remaining accounts.
       if (tried.score > search.guards.length) signIns.splice(0, Infinity, signIn);
       return tried;
     }

@@ -47,7 +47,7 @@ function sourcesOf(path: string, inBuild: string): string[] {
   const folder = packageOf(path) ?? path;
   const stem = inBuild.replace(/\.[cm]?js$/, "");
   const [, rootDir] = compilerFolders(folder);
-  // Guess less for lib/, which holds hand-written code as often as build output.
+  // Try fewer source locations for a file in lib/, which holds hand-written code as often as build output.
   const others = relative(folder, path).startsWith("lib")
     ? []
     : [stem, join("server", stem), join(dirname(stem), "src", basename(stem))];

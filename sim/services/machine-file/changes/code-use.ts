@@ -18,7 +18,7 @@ export interface Evaluation {
 }
 
 interface Watched extends Evaluation {
-  /** For each counter index: the count when last sampled, and the last stretch of the run in which it grew. */
+  /** For each counter: its last sampled count, and the number of the last group of requests during which it grew. */
   readonly seen: Map<number, { readonly count: number; readonly stretch: number }>;
 }
 

@@ -38,7 +38,7 @@ const givenIn = ({ sources, readyMs }: CatalogOptions): string =>
   JSON.stringify([readyMs, sources.map(({ operations, styleCount }) => [operations, styleCount])]);
 
 async function withCode(run: RunSurvey, surveyor: Surveyor): Promise<[Catalogs, SurveyCode]> {
-  // Requests that are replayed to reach a checkpoint do not count as shared setup, since only some pairs depend on them.
+  // The recorded requests that prepare a test's state. They do not count as shared setup, since only some pairs need them.
   let replayed: readonly string[] = [];
   const begin = () => {
     const use = new CodeUse(({ client, f }) => client === "setup" && !replayed.includes(f));

@@ -21,7 +21,7 @@ interface BugKind {
   readonly requires: string;
 }
 
-/** A pseudo-check that counts as run if `operations-end` checked one of the user's operations after the faults ended. */
+/** A check name that counts as run if `operations-end` verified one of the user's operations after the faults ended. */
 export const AUDIT = "audit";
 
 export const BUG_KINDS: readonly BugKind[] = [

@@ -48,7 +48,7 @@ export const netReplacements: readonly Replacement[] = [
           : { ...normalized[0], ...(path && { path: undefined }), ...forwarded };
       normalized[0] = { ...withAllAddresses(this, options) };
       if (this.destroyed || this._handle === null) {
-        // A socket may reconnect after it was destroyed.
+        // Revive a destroyed socket, as Node does, since a program may reconnect it.
         if (this.destroyed) (this as unknown as { _undestroy(): void })._undestroy();
         this._peername = null;
         giveHandle(this, new TcpHandle(instance));

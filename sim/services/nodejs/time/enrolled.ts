@@ -9,7 +9,7 @@ interface Item {
   _onTimeout?: () => void;
 }
 
-/** @param begin the simulated `setTimeout` */
+/** Simulates Node's legacy `timers.enroll` functions. @param begin the simulated `setTimeout` */
 export function createEnrolled(begin: (work: () => void, delayMs: number) => Timeout) {
   const waiting = new WeakMap<Item, Timeout>();
 

@@ -75,7 +75,7 @@ export function testRecordingOf(session: Session, command: readonly string[], pr
   const entryOf = (seen: SeenProcess | undefined): string | undefined => seen?.launch?.argv[0];
   const served =
     chosen.length === 0 ? all : all.filter(({ process }) => entryOf(process) === entryOf(chosen[0]?.at(-1)));
-  // Pick one test worker. The machine file uses its database addresses, and all workers' states are loaded into those databases.
+  // Pick one test worker. Its database addresses are used in the simulation, and all workers' data is loaded there.
   const firsts = [...copied].sort(([a], [b]) => Number(a === "redis") - Number(b === "redis"));
   const first = (served.find(({ id }) => id === firsts[0]?.[1].request.id) ??
     served.find(({ state }) => state.size > 0) ??

@@ -39,8 +39,7 @@ export function listAway(site: Site, { operations }: Survey): ListedPair[] {
     ({ from, to }) => site.roleOf(from) === "program" && site.roleOf(to) === "store",
   );
   const usable = operations.filter(({ isOnlyForRaces }) => !isOnlyForRaces);
-  // Choose the state to test in. Each request of a recorded test has its own, and a recorded session has the most data near its
-  // end.
+  // Choose the stored state to test in. For a recorded session, use the one before its last write, which has the most data.
   const { before = [] } =
     usable.find(({ source }) => !source.session) ?? usable.findLast(({ isRead }) => !isRead) ?? {};
   return [...new Set(called.map(({ to }) => site.services.get(to) as string))].sort().flatMap((store) => {
@@ -150,7 +149,7 @@ export async function tryAway(
   let usual: Probe[] | null = await trials.probe();
   let harm = works(usual) ? harmOf(await trials.afterStart(Math.min(FIRST_LOOK_MS, longMs)), usual) : null;
   if (harm !== null) {
-    // Compare with a control that also restarts the store, since a restart may lose data and shifts periodic jobs.
+    // Compare with a run that restarts the store before the programs, since a restart alone may lose data or shift jobs.
     usual = await trials.afterStart(longMs, true);
     runner.site.calls.traceSources(works(usual));
     harm = works(usual) ? harmOf(await trials.afterStart(longMs), usual) : null;

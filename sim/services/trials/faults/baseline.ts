@@ -70,7 +70,7 @@ export class Baseline {
   private answers: readonly TrialResponse[] = [];
   private steps: readonly Observation[] | null = null;
   private isDurable: boolean | undefined;
-  /** Keyed by the length of the long wait, and by whether the controls ran on a freshly started system. */
+  /** The fault-free baseline runs, keyed by how long they waited and whether the system was freshly started. */
   private readonly controls = new Map<string, LongControls>();
   private readonly idleReads: IdleReads;
   /** Earlier runs in which the request stored only part of its data. The responses to their follow-up reads can be reused. */
@@ -114,7 +114,7 @@ export class Baseline {
     );
     this.appendedTables = appendedTablesIn(all.soon);
     this.answers = [all, again].map(({ soon }) => soon.answers[0] as TrialResponse);
-    // Both fault-free runs behaved alike, so the request leaves no state in the programs' memory.
+    // Both fault-free runs behaved alike, so the request left no state in memory, and the system still counts as fresh.
     runner.isFresh = wasFresh && this.pair.restarts !== true;
     await this.learnCritical();
     return true;
@@ -252,7 +252,7 @@ export class Baseline {
           this.isAcknowledged(answer) && unlikeAll === null && missing.every(({ isOutside }) => isOutside)
         );
       });
-      // The service may still be retrying, or may have opened a circuit breaker.
+      // Restart, since after the failed call the service may still be retrying, or may have opened a circuit breaker.
       this.context.runner.requireRestart();
       if (!isOptional) this.critical.push(table);
     }
@@ -347,7 +347,7 @@ export class Baseline {
       return { soon, late: await trial.look(this.reads) };
     });
     if (longMs === 0 || isFresh) return control;
-    // Repeat an unusual control on a fresh system: an auth token may have expired, or a fault may have left state in memory.
+    // If this baseline run looks unusual, repeat it on a fresh system: a token may have expired, or a fault left state in memory.
     const usual = sends ? this.all : this.none;
     const isUsual =
       [control.soon, control.late].every((each) => statusesOf(each) === statusesOf(usual)) &&

@@ -40,7 +40,7 @@ export interface EffectDiff {
   readonly extra: readonly Left[];
   readonly doubled: readonly Left[];
   readonly stuck: readonly StuckValue[];
-  /** The first read that differs from the `all` control. `unlikeNone` is the same for the `none` control. */
+  /** The first read that differs from the fault-free run. `unlikeNone` is the same for the run without the request. */
   readonly unlikeAll: ReadDifference | null;
   readonly unlikeNone: ReadDifference | null;
 }

@@ -64,7 +64,7 @@ export class UsualValues {
     return earlier.some(isOther);
   }
 
-  /** Whether the row shares a value with the request's rows, as a dead letter does. A row that a program adds at restart does not. */
+  /** Whether the row shares a value with the request's rows, as a dead-letter entry does and a row added at restart does not. */
   private refersToRequest({ after }: RowChange): boolean {
     const items = [...(after?.values() ?? [])].flatMap((value) => itemsOf(value));
     const isShared = (own: string): boolean =>
@@ -92,7 +92,7 @@ export function isAcknowledged(answer: TrialResponse, usual: readonly TrialRespo
     const values = new Set(usual.map(({ body }) => fieldsOf(body)[name] ?? null));
     const [expected] = values;
     if (values.size > 1 || value === expected) return false;
-    // A `true` in a normally absent field marks a duplicate request, not an error.
+    // A changed flag signals an error, except a `true` in a normally absent field, which only marks a duplicate request.
     if (typeof value === "boolean") return !value || expected === false;
     return (
       typeof value === "string" && value !== "" && !isTime(value) && !(hasDigit(value) && hasDigit(expected))

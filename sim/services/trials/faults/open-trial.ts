@@ -173,7 +173,7 @@ export class OpenTrial {
     const { runner } = this;
     const effects = [...this.effects, ...this.effectsOfReads, ...(await runner.effects.take())];
     const { site } = runner;
-    // A program that crashed and came back up needs no further restart, just as after a kill.
+    // Find the programs that crashed during this test. If they are all back up, the system needs no full restart.
     const ended = site.endings().slice(this.endingCount);
     const isBack =
       ended.every(({ machine }) => site.isUp(machine)) && (ended.length === 0 || site.isListening());

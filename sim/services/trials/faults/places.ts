@@ -220,7 +220,7 @@ class FaultPointList {
     }
   }
 
-  /** Finds the fault points of long-running work. Runs the request again, since `first` may include unrelated earlier work. */
+  /** Finds where to inject faults into long background work. Resends the request, as `first` may include unrelated work. */
   private async longWorkOf(of: Surveyed, request: PlanOperation, first: Observation): Promise<Work | null> {
     const { lateMs } = this.workIn(first);
     if (lateMs <= QUIET_MS) return null;

@@ -62,7 +62,7 @@ export interface Point {
 /** The name under which a fault targets the response to the client, rather than a backend call. */
 export const RESPONSE = "response";
 const NAME_LENGTH_MAX = 200;
-/** How many occurrences of the same write get faults. A loop makes the same call many times. */
+/** Faults are injected into at most this many occurrences of the same write, since a loop may repeat it many times. */
 const REPEATS_MAX = 2;
 /** The same limit for disk writes. It is higher, because all writes to one folder or SQLite database share a name. */
 const DISK_REPEATS_MAX = 8;
@@ -108,7 +108,7 @@ export const changes = (call: LiveCall, tables: readonly string[], site: Site): 
       namesIn(call, "writes").includes(table),
   );
 
-/** A name that identifies the call across runs, or null if it is never faulted. @param earlier the preceding calls */
+/** Names a call so that other runs can find it. Null if it never gets a fault. @param earlier the preceding calls */
 export function nameOf(
   site: Pick<Site, "roleOf" | "services">,
   call: LiveCall,

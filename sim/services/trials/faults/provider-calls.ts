@@ -1,4 +1,4 @@
-/** Infers from its values what a provider call does. A stub cannot know whether a POST charges a card or checks a captcha. */
+/** Guesses from its values what a third-party call does. A stub cannot know whether a POST charges a card or checks a captcha. */
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import type { Effect } from "../../stores/effect.ts";

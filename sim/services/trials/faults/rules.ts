@@ -74,7 +74,7 @@ const reordered: Finder = ({ isReordered, first }) => isReordered && first.diff.
 const ordinary: Finder = (attempt) =>
   attempt.fault !== "slow-commit" && !workerHeld(attempt) && !reordered(attempt) && attempt.first;
 
-/** Returns the retry stage if the first attempt left an effect of the given extent. */
+/** Returns the retry's result if the first attempt stored as much as `extent` says, such as nothing or only part. */
 const retriedAfter = (extent: EffectDiff["extent"], attempt: Attempt): Stage | null | false =>
   ordinary(attempt) && attempt.first.diff.extent === extent && attempt.retry;
 
@@ -116,7 +116,7 @@ const repaired: Finder = (attempt) => {
   );
 };
 
-/** The first attempt left an effect of the given extent, and the retry did not complete it. */
+/** Matches a first attempt that stored as much as `extent` says, if the retry did not complete the request's effect. */
 const unrepaired =
   (extent: EffectDiff["extent"]): Finder =>
   (attempt) => {
@@ -125,13 +125,13 @@ const unrepaired =
   };
 const halfDone = unrepaired("partial");
 
-/** The request is half done and its retry does not finish, so nothing can complete it. */
+/** Matches a request that is half done and whose retry does not finish, so that nothing can complete it. */
 const abandoned: Finder = (attempt) => attempt.retry && !isFinished(attempt.retry) && halfDone(attempt);
 const retryOf = ({ retry }: Attempt) => lastAnswerOf(retry as Stage);
 
 /**
- * The service has rejected the request and recorded the failure, and the retry has not done the missing work. Repeating the stored
- * response for an idempotency key blocks nothing, since the client can send a new key.
+ * Matches a request that the service rejected and recorded as failed, and whose retry did not do the missing work. Replaying the
+ * stored response for an idempotency key does not count, since the client can send a new key.
  */
 const recordedAsFailed: Finder = (attempt) => {
   const { first, retry, identity } = attempt;
@@ -156,7 +156,7 @@ function isChargedInVain({ rows }: EffectDiff, attempt: Attempt): boolean {
 const lacksCompensation = ({ rows, extra, unlikeNone }: EffectDiff): boolean =>
   unlikeNone !== null && rows.some((row) => changesNumber(row) && !extra.includes(row));
 
-/** Whether the service degraded gracefully without the provider, such as by storing a link without its preview. */
+/** Whether the service coped with a failed third-party call, such as by storing a link without its preview. */
 const isDegraded = ({ rows, missing, extra }: EffectDiff, attempt: Attempt): boolean =>
   attempt.retry === null &&
   hasSeenProviderFail(attempt) &&
@@ -223,7 +223,7 @@ export const FAILURES = {
       extent !== "all" && (unlikeAll !== null || (!isObservable && changesOldRow(extra))),
   ),
   "paid-twice": rule("twice", doubled, (diff) => hasCritical(diff.doubled)),
-  // Applies only to redeliveries: after a real fault, an email or notification cannot be sent exactly once.
+  // Applies only to redelivered requests: after a real fault, an email or notification cannot be sent exactly once.
   "sent-twice": rule(
     "twice",
     doubled,

@@ -34,7 +34,7 @@ const fullEffectOf = ({ rows, extra, missing }: EffectDiff): Left[] => [
   ...missing,
 ];
 
-/** The changes of the full effect whose fields the request has not touched. */
+/** The field changes that a fault-free run makes, and that this run did not make in any form. */
 function omittedIn({ missing, extra }: EffectDiff): FieldChange[] {
   const touched = new Set(fieldChangesIn(extra).map(({ id }) => id));
   return fieldChangesIn(missing).filter(({ id }) => !touched.has(id));
@@ -55,7 +55,7 @@ function amountsAmong(changes: readonly FieldChange[], seen: Observation): Field
       sent.includes(Math.abs(each.step)) || hasOpposite(each) || !sent.includes(each.gained[0] ?? NaN),
   );
   const larger = added.filter(({ step }) => Math.abs(step) !== 1);
-  // A number that grows by one is usually a counter or the next id, which may have gaps.
+  // Keep a change of +1 only if it has an opposite, as in a transfer. Otherwise it is usually a counter or the next id.
   return added.filter((each) =>
     each.step === 1 ? added.some((other) => isOtherSide(each, other)) : larger.length > 0 || sent.includes(1),
   );
@@ -141,7 +141,7 @@ function splitsDoubleEntry({ diff, seen }: Stage, bestEffortFields: readonly str
 
 /** The signed numbers stored directly in a column of a row or list item. Logs nest theirs in a message or payload, and yield none. */
 function bookedIn({ row, field, gained }: FieldChange): number[] {
-  // Redis streams wrap an item in `fields`, and MongoDB wraps a decimal in `$numberDecimal`.
+  // Skip nested fields, except for the wrappers that Redis streams (`fields`) and MongoDB (`$numberDecimal`) add.
   if (field.replace(/\[\]\.(?:fields\.)?|\.\$/, "").includes(".")) return [];
   const values = (row.after?.get(field) ?? "").split(", ").map(numberIn);
   return values.some(Number.isNaN) ? [] : values.filter((value) => gained.includes(Math.abs(value)));
@@ -167,7 +167,7 @@ export function losesLedgerRow(
   });
 }
 
-/** Whether only one side of a transfer between two rows of a table was stored. Ignoring the error does not excuse that. */
+/** Whether only one side of a transfer between two rows was stored. That is a bug even if the service ignored the error. */
 export function splitsTransfer(stage: Stage): boolean {
   if (splitsPostings(stage)) return true;
   const { applied, omitted } = partsOf(stage, []);
@@ -176,7 +176,7 @@ export function splitsTransfer(stage: Stage): boolean {
   if (isOnlyEffect && splitsDoubleEntry(stage, [])) return true;
   return applied.some(
     (each) =>
-      // Per-status counters also move by 1 in opposite directions when a row changes status. That is not a transfer.
+      // Opposite changes of 1 may just be per-status counters, so they count as a transfer only if nothing else changes.
       (Math.abs(each.step) !== 1 || isOnlyEffect) && omitted.some((other) => isOtherSide(each, other)),
   );
 }

@@ -31,7 +31,7 @@ export function chosenCalls(
     calls.some((each) => each.transaction === call.transaction && isEffect(each));
   const isQueues = ({ access, source }: Call): boolean =>
     source === null && access.writes.some((key) => QUEUE_KEY.test(key));
-  // A rerun job may find nothing to do. Include its first query of the rows, which shows why.
+  // Whether a worker made the call on the damaged tables. Its first query is shown, as it explains why a rerun did nothing.
   const isOfWorker = (call: Call): boolean =>
     call.source !== null &&
     !isOwn(call) &&

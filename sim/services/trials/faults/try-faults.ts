@@ -134,7 +134,7 @@ class FaultTrials {
         const suspected = { attempt: tried.attempt, verdict: tried.verdict };
         tried = each === first ? (ofFirst ?? null) : await fromBoot(each);
         if (suspected.verdict.isFailure && tried?.verdict?.isFailure !== true) {
-          // If the failure shows on a fresh system with the short wait, the service healed it during the long wait.
+          // If the failure shows on a fresh system after a short wait, the service repaired it during the long wait.
           const early = tried && (await this.judged(each, { longMs, isFresh: true }));
           if (early?.verdict?.isFailure === true) hasHealed = true;
           else unconfirmed ??= suspected;

@@ -16,7 +16,7 @@ import type { TrialRunner } from "../trial-runner.ts";
 import { inJobTrial, nextRun, stepsIn } from "./job-runs.ts";
 import type { Schedule, Scheduled } from "./schedule.ts";
 
-/** Row ages to try, since a job may process only old rows. The smallest age that works is best, because tokens expire too. */
+/** How far to advance the clock, since a job may process only old rows. The smallest that works is best, as tokens expire too. */
 const AGES_MS = [0, 6 * 60_000, 26 * 60_000, TIMER_MS_MAX];
 /** The maximum number of states in which to run a job. Each one requires a restart of the system. */
 const STATES_MAX = 5;
@@ -90,7 +90,7 @@ function findRun(
   });
 }
 
-/** The calls at which to pause the job or the request: after one has accessed data that the other changes, and before it is done. */
+/** The calls at which to pause the job or the request: after it has accessed data that the other changes, and before it ends. */
 function holdsOf({ site }: TrialRunner, { steps }: Run, of: Surveyed): NonNullable<TrialJob["holds"]> {
   const from = steps.findIndex(({ call }) => conflictsWith(call, of));
   if (from < 0) return [];

@@ -74,7 +74,7 @@ export function searchKills(context: TrialContext, settings: FaultSettings) {
     armed?.disarm();
     const hit = armed?.hit?.call;
     if (hit === undefined) return null;
-    // The state at the kill is a normal intermediate state of the job.
+    // Record the state at the moment of the kill, which is a normal intermediate state of the job.
     const step = await trial.look([]);
     const { seen } = await finish(context, trial, pair, job);
     site.calls.traceSources(false);

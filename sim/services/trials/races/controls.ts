@@ -1,7 +1,7 @@
 import type { Outcome } from "../outcome.ts";
 import type { Difference } from "./differences.ts";
 
-/** How many requests were accepted until the first rejection, and the counter that is wrong. */
+/** How many requests were accepted before the first rejection, with and without the race, and the counter that was wrong. */
 export interface LimitCounts {
   readonly difference: Difference;
   readonly countWithOverlap: number;

@@ -27,7 +27,7 @@ export class ExpiringKeys {
     return lasting(seen, ({ table }) => this.isState.get(table) === true);
   }
 
-  /** Probes the key patterns whose final values match no sequential order. @param orders `orders[i]` begins with request `i` */
+  /** Tests whether the expiring keys that the race left wrong hold real state. @param orders `orders[i]` starts with request `i` */
   async classify(race: Observation, orders: readonly Observation[]): Promise<void> {
     const expiring = [race, ...orders].flatMap(({ effects }) =>
       effects.filter(({ isTemporary }) => isTemporary),

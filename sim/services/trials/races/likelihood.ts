@@ -42,10 +42,7 @@ export function likeliestRoutes(operations: readonly Surveyed[]): (readonly [Sur
     .sort((x, y) => rankOf(y) - rankOf(x) || y[0].before.length - x[0].before.length);
 }
 
-/**
- * Sorts by likelihood, ranking users who act on their own data lower. @param owed the pairs known to change the same row, which
- * win ties
- */
+/** Sorts pairs by how likely they are to race. @param owed the pairs known to change the same row, which win ties */
 export function likelyFirst(pairs: readonly ListedPair[], owed: ReadonlySet<ListedPair>): ListedPair[] {
   const rankOf = ({ pair, candidates: [a, b] }: ListedPair): number =>
     likelihoodOf(a as Candidate, b as Candidate, pair.restarts === true) - Number(pair.isPrivate === true);

@@ -8,7 +8,7 @@ import type { PairRuns } from "./pair-runs.ts";
 /** The maximum number of repeats: enough for the common limit of 100 requests. */
 const REPEATS_MAX = 120;
 
-/** Counts the requests accepted before the limit, or returns null if none is reached. @param isFromBoot restart for each count */
+/** Counts the requests accepted before a limit. Null if none is reached. @param isFromBoot whether to restart for each count */
 export async function countToLimit(
   runner: TrialRunner,
   runs: PairRuns,

@@ -1,7 +1,7 @@
 /**
- * A duty of the race search: a route reads a row of this table and then writes it, or checks before an insert. The search must
- * pair the route with each competing request (rival) for that row: the same route for another parent resource or user, and other
- * routes that write the row. A pair counts only if both requests change the row.
+ * Ensures race coverage for each route that reads a row and then writes it, or checks before an insert. Such a route must be
+ * paired with each competing request (rival) for that row: the same route for another parent resource or user, and other routes
+ * that write the row. A pair counts only if both requests change the row.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
@@ -175,7 +175,7 @@ class Rivals {
     return `${this.options.labelOf(other.request.f)} writes the same row, but no state was found in which both do`;
   }
 
-  /** A transfer changes two accounts. If the recording used `other` on only one of them, also sends it from the second. */
+  /** A transfer changes two accounts. If the recording sent `other` for only one of them, this also sends it for the second. */
   async forOtherAccount(other: Surveyed): Promise<string | undefined> {
     const { of, row, survey } = this;
     const accountsOf = ({ source, request }: Surveyed): string[] =>
@@ -261,7 +261,7 @@ class Rivals {
     for (const repeatsWrites of [false, true]) {
       const choice = { ...change, shares, repeatsWrites };
       let { before } = kept;
-      // A recorded session repeats the steps on its own, so this loop is for other request sources.
+      // Resend the preparatory requests here, unless they come from a recorded session, which resends them itself.
       for (const step of repeatsWrites && kept.source.session === undefined ? repeated.before : []) {
         const operation = survey.operations.find(({ request }) => request === step);
         const copy = operation && (await survey.variant(operation, choice, before));
@@ -320,7 +320,7 @@ async function addFirstLogins(survey: Survey, { add, isIgnored }: RivalOptions):
   return found;
 }
 
-/** Lists the obligations, and adds a pair for each competing request that `options.pairs` lacks. */
+/** Lists the routes that read a row and then write it, and adds a race pair for each competing request not yet in `options.pairs`. */
 export async function meetObligations(survey: Survey, options: RivalOptions): Promise<Obligation[]> {
   const obligations: Obligation[] = [];
   const writes = survey.operations.filter(({ isRead }) => !isRead);

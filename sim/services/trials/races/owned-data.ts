@@ -26,8 +26,7 @@ function privatePaths(own: Candidate, other: Candidate, among = textsIn(own.answ
 }
 
 /**
- * Returns each user's read after both have written, or null if that reveals no additional private data.
- *
+ * Lets both users write, and returns each one's read afterwards. Null if that reveals no additional private data.
  * @param ofOther the other user's read before those writes, if it was accepted
  */
 export async function readsOfOwners(

@@ -32,7 +32,7 @@ export function damagedBy({ verdict }: Suspect): string | null {
   return "difference" in verdict && !("read" in verdict) ? placeOf(verdict.difference) : null;
 }
 
-/** A key for a suspected race that random values could explain. Null for other suspects, such as a crash. */
+/** Returns a key for a suspected race that random values could explain, or null for any other, such as a crash. */
 function chanceNameOf(suspect: Suspect | null): string | null {
   if (suspect === null) return null;
   const { verdict } = suspect;
@@ -66,7 +66,7 @@ export class PairJudge {
     this.keys = new ExpiringKeys(context.variation, (request, deleted) => runs.probe(request, deleted));
   }
 
-  /** Runs the sequential order that begins with request `first`. Returns null if it is unusable as a control. */
+  /** Runs both requests in sequence, starting with `first`. Returns null if the result is unusable as a baseline. */
   async orderFrom(first: number): Promise<Observation | null> {
     const control = await this.runs.sequence(first, 1 - first);
     return isSound(control) && control.answers[first]?.isAccepted === true ? control : null;
@@ -181,7 +181,7 @@ export class PairJudge {
     if (suspect === null || isWarning(suspect.verdict)) return false;
     if (this.failures.length === 0) return true;
     const place = damagedBy(suspect);
-    // If every sequential order rejects one request, all damage comes from bypassing the same check.
+    // If every sequential order rejects one request, all damage comes from bypassing one check, so it is a single bug.
     const isSameCheck = suspect.controls.orders.every(({ observation }) =>
       answersOf(observation).some(({ isAccepted }) => !isAccepted),
     );
@@ -206,7 +206,7 @@ export class PairJudge {
     return this.judge(race, sequences);
   }
 
-  /** Prefers failures that show without comparing expiring keys, so that a session revived after a logout counts as a stale read. */
+  /** Checks a race against the sequential orders. Expiring keys are compared only if no clearer failure shows without them. */
   judge(observation: Observation, sequences = this.runs.sequences): Suspect | null {
     const plain = this.judgeAs((seen) => seen, observation, sequences);
     if (!this.keys.hasState || (this.isNewFailure(plain) && plain?.verdict.kind !== "wrong-read"))
@@ -261,7 +261,7 @@ export class PairJudge {
     const reruns = this.reruns
       .filter(({ name }) => orderNamesFor(observation).includes(name))
       .map(({ first, again }) => ({ first: outcomeOf(first), again: outcomeOf(again) }));
-    // An order can end in several states if the service stores a row only now and then.
+    // Add the reruns that ended differently. A sequential order can have several results if a row is stored only sometimes.
     const varying = reruns.flatMap(({ first, again }) => (again.state === first.state ? [] : [first, again]));
     const byState = new Map(varying.map((each) => [each.state, each]));
     const controls: Controls = {

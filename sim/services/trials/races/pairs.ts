@@ -52,7 +52,7 @@ async function withOtherValues(
   return of.source.numbersOf === undefined ? null : survey.variant(of, { ...change, values: 1, offset: 0 });
 }
 
-/** Excludes repeated reads that store nothing. They serve only to observe the outcome of other requests. */
+/** Whether to test the operation for races. Repeated reads that store nothing only serve to observe other requests. */
 const isRacing = (of: Surveyed): boolean => !(of.isRead && isRepeat(of) && of.writes.size === 0);
 
 type PairOptions = Omit<RivalOptions, "pairs" | "add"> & { readonly bookkeeping?: readonly string[] };
@@ -110,7 +110,7 @@ export class PairList {
     } else await this.addOfTests(survey.ofTests);
     const obligations = await meetObligations(survey, { ...options, pairs, add });
     obligations.push(...(await meetReadObligations(survey, { ...options, pairs, add })));
-    // Pairs that send the same request twice find the most, so they come first.
+    // Put the pairs that send the same request twice first, since they find the most bugs.
     return { pairs: [...new Set([...pairs.filter(({ pair }) => pair.isTriedAlone), ...pairs])], obligations };
   }
 
@@ -144,7 +144,7 @@ export class PairList {
     else this.add(await survey.variant(a, {}, before), await survey.variant(b, {}, before));
   }
 
-  /** Requests for different rows can take the same number, or each pass a check that the other breaks. */
+  /** Pairs requests for different resources, which can still race: both may take the same number, or break each other's check. */
   private async addOtherResources(of: Surveyed): Promise<void> {
     if (!of.before.every(isReplayed)) return;
     // If the request names two resources of one kind, as a transfer does, this variant reverses the direction.

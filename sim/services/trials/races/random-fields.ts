@@ -20,7 +20,7 @@ const valuesOf = (text: string): string[] => text.replaceAll(GENERATED, "new").s
 
 export class RandomFields {
   private readonly variation: Variation;
-  /** For each random field, whether null is among its values. If not, a null still indicates a missing write. */
+  /** For each field with random values, whether null is one of them. If not, a null there indicates a missing write. */
   private readonly mayBeNull = new Map<string, boolean>();
 
   constructor(variation: Variation) {

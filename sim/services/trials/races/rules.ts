@@ -19,7 +19,7 @@ import { grantIn, leakIn, repeatedInAnswers, repeatedInColumn } from "./values.t
 export interface Rule {
   readonly level: "failure" | "warning";
   readonly damage: Damage;
-  /** The schedules that the rule applies to. A lone request races only with its own background work, which may legitimately repeat. */
+  /** The request timings that the rule applies to. A lone request races only with its own background work, which may repeat. */
   readonly orders: readonly Order["kind"][];
   /** Restricts the rule to runs in which all requests were accepted, or in which at least one was rejected. */
   readonly when?: "accepted" | "refused";
@@ -268,7 +268,7 @@ function keepsSession(race: Outcome, controls: Controls): boolean {
   const lookups = answersIn(race).flatMap(
     (each) => reads.find((call) => call.activity === each.operation) ?? [],
   );
-  // Ignore the session if another row was deleted, since a deleted account's session is useless.
+  // Ignore a leftover session if another row was deleted, since a deleted account's session is useless.
   return surplusesIn(race, controls).some(
     ({ table }) =>
       controls.orders.some(refusesOne) &&

@@ -111,7 +111,7 @@ export function chosenCalls(observation: Observation, all: readonly Call[]): Cal
   );
   const decoded = own.filter(({ protocol }) => protocol !== "tcp");
   const made = decoded.length > 0 ? decoded : own;
-  // For a burst, show just one failed request that made calls.
+  // If many copies of a request were sent at once, show the calls of just one that failed.
   const failed = new Set(
     answersOf(observation)
       .filter(hasFailed)

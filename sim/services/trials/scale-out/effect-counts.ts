@@ -28,7 +28,7 @@ export interface Surplus extends EffectCount {
 
 export const isPush = ({ machine }: Effect): boolean => machine === CLIENTS;
 
-/** @param isOwn whether the request caused an effect, rather than a timer that fired meanwhile */
+/** Collects the values that identify each write's data. @param isOwn whether the write, and not a timer, caused an effect */
 export function marksOf<Write extends Pick<InstanceReply, "input" | "effects">>(
   writes: readonly Write[],
   isOwn: (effect: Effect, write: Write) => boolean,

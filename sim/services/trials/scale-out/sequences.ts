@@ -26,8 +26,8 @@ const deletes = ({ seen }: Surveyed): boolean =>
   sumOf(seen.effects, ({ count, isTemporary }) => (isTemporary === true ? 0 : count)) < 0;
 
 /**
- * Lists the request sequences. They get ids of their own, since the ids from `Survey` depend on whether races were listed, and a
- * seed must always give the same plan.
+ * Lists the request sequences to test on two instances. Their requests get new ids, since the ids from `Survey` depend on whether
+ * races were listed, and a seed must always give the same plan.
  */
 export function listSequences(
   { operations, ofTests }: Pick<Survey, "operations" | "ofTests">,

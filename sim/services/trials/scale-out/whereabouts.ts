@@ -23,7 +23,7 @@ const VARIABLES_MAX = 3;
 
 const at = (place: Place | undefined): string => (place ? ` at ${basename(place.file)}:${place.line}` : "");
 
-/** @param calls all calls since the programs started @param exchanges the requests, of which the last shows the difference */
+/** Finds the source line behind a difference. @param exchanges the requests, of which the last shows the difference */
 export function whereaboutsOf(
   { secrets }: TrialContext,
   calls: readonly LiveCall[],
@@ -81,7 +81,7 @@ function lastLoad(
   const unread = new Set(
     writes.flatMap(({ request }) => request.access?.writes ?? []).filter((table) => !readNow.has(table)),
   );
-  // The read must come from an earlier request of the same kind, or from no request, as at startup.
+  // Accept only a read made for an earlier request of the same kind, or outside any request, as at startup.
   return calls.findLast(
     ({ from, activity, sentAt, request: { access } }) =>
       from === instance &&

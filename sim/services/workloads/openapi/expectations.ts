@@ -24,7 +24,7 @@ const sentBy = ({ input }: Exchange): string[] => textsIn([input.path, input.que
 const isCreated = (exchange: Exchange): exchange is Created =>
   exchange.created !== undefined && exchange.endMs < Infinity;
 
-/** @param isUnderstood whether the fault-free run showed how the route affects resources that it does not mention */
+/** Lists which resources must exist or be gone. @param isUnderstood whether a route's effect on other resources is known */
 export function expectationsOf(
   exchanges: readonly Exchange[],
   isUnderstood: (route: Route) => boolean,

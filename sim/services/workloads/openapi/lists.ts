@@ -23,7 +23,7 @@ function listOf(route: Route, { api: { routes } }: Session): Route | undefined {
   return routes.find(({ method, path }) => method === "GET" && path === route.path);
 }
 
-/** Looks up a route's acknowledged posts that contain a unique string, and that no other kind of write can have removed. */
+/** Returns a lookup of each route's accepted POSTs that contain a unique string and that no other write can have removed. */
 function entriesIn({ exchanges }: Session, mayRemove: (route: Route) => boolean): (route: Route) => Entry[] {
   const writes = exchanges.filter(({ route }) => mayWrite(route));
   const counts = countEach(writes.flatMap(({ input }) => textsIn(input.body)));

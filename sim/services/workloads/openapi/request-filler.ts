@@ -60,7 +60,7 @@ export class RequestFiller {
     this.style = STYLES[choice.style] ?? STYLES[0];
   }
 
-  /** Returns null if `choice.half` asks for half of a request that cannot be split. */
+  /** Builds the request. Returns null if `choice.half` asks for half of its fields, and they cannot be split. */
   build(): TrialRequest | null {
     const { route, choice } = this;
     // When `choice.half` splits a POST into two requests, they get different names but share all other values, such as tags.

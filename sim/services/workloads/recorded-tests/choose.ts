@@ -57,7 +57,7 @@ export function distinctOf(requests: readonly TestRequest[], replays: Replays): 
   return distinct;
 }
 
-/** Finds the accepted writes after the first of each kind. Identical requests in the same state count only once. */
+/** Finds the accepted writes that repeat an earlier kind of write. Identical requests in the same state count only once. */
 function repeatsAmong(requests: readonly TestRequest[], replays: Replays): Map<string, Repeat> {
   const byKind = groupBy(requests, ({ id, isRead, isAccepted }) => {
     const replayed = replays.get(id);

@@ -85,7 +85,7 @@ export async function measureBaseline(
   const { user } = player;
   const setupWrites = findSetupWrites(player);
   for (const each of setupWrites) templates.set(each.step.name, { ...each, setupWrite: "once" });
-  // Exclude rejected requests, because repeating them may lock the account.
+  // Leave out requests that were rejected, because repeating them may lock the account.
   const working = (): Template[] =>
     [...templates.values()].filter(
       ({ step, isRefused }) =>

@@ -259,7 +259,7 @@ export class Checkpoints implements RecordedSession {
     linked: ReadonlySet<Template>,
   ): Template[] {
     const isCopied = (each: Template): boolean => linked.has(each) && originals.includes(each);
-    // Stop before the request itself, since repeating it and later writes would use up the competing request's resources.
+    // Repeat only the writes before this request, since it and later ones would use up what the competing request needs.
     const end =
       shares !== undefined && originals.includes(template) ? originals.indexOf(template) : undefined;
     return originals

@@ -52,7 +52,7 @@ export function* withNamedValues(template: Template, last: () => Sent): Generato
   }
 }
 
-/** Variants for an error that names no field. Names and free text come last, as they are private and may need to be unique. */
+/** Variants that restore recorded values after a vague error. Names and free text come last: they are private, maybe unique. */
 export function withOtherValues(template: Template): Template[] {
   const all = replaceable(template);
   const isFree = ({ content, place }: Slot): boolean =>

@@ -89,7 +89,7 @@ export class RequestBuilder {
     );
   }
 
-  /** If a request has two resources of one kind, as a transfer does, `resource: 1` means swapping them instead of using a copy. */
+  /** Whether to swap a request's two resources of one kind, as in a transfer. For such requests, `resource: 1` asks for that. */
   isReversed(template: Template, { resource, values, shares }: RequestChoice): boolean {
     if (shares !== undefined) return false;
     const kinds = sourcesOf(template, this.service).flatMap(({ kind, isRead }) => (isRead ? [] : kind));

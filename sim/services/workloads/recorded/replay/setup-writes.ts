@@ -48,7 +48,7 @@ export function findSetupWrites({ user, log }: Player): Template[] {
   function opensAccount(template: Template): boolean {
     const own = writes.filter((each) => namedAccountOf(each) === namedAccountOf(template));
     const [first, ...later] = own.filter((each) => accountSlotsOf(each).length > 0);
-    // A handwritten script may have its credentials as constants.
+    // No request has account placeholders, as in a handwritten script, so look for a constant password or a cookie.
     if (first === undefined)
       return (
         valuesOf(template.step).some(({ place }) => PASSWORD.test(place.name)) ||
@@ -74,7 +74,7 @@ export function firstTrailingWrite(service: Service): string | undefined {
   return signIn[signIn.findLastIndex(({ setupWrite }) => setupWrite === undefined) + 1]?.step.name;
 }
 
-/** Names the first sign-in write to test on its own, skipping those that the recording repeats after signing in. */
+/** Names the first sign-in write to test like an ordinary one, skipping those that the recording repeats after signing in. */
 export function firstSetupWrite(service: Service): string | undefined {
   const forms = new Set(
     [...service.templates.values()].flatMap(({ step }) => (step.isSignIn ? [] : formOf(step))),

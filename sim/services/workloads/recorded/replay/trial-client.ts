@@ -52,7 +52,7 @@ export function createTrialClient(
     }
     if (inOrder === true) service = inRecordedOrder(learned);
     if (typeof until === "string") service = withShortSignIn(service, until);
-    // Plans saved by older versions do not name the request at which signing in ends.
+    // Plans saved by older versions do not name the request at which signing in ends, so infer it.
     if (isShort === true) service = withShortSignIn(service, firstTrailingWrite(service));
     if (f === LOG_IN || !users.has(number))
       users.set(number, new User(service, client, number, { ...newUserState(), versions }));

@@ -27,7 +27,7 @@ function othersOf(service: Service, operations: ReadonlyMap<string, Template>): 
   });
 }
 
-/** `ordinary` holds the template that runs with random faults use for each operation. */
+/** Supplies recorded requests to race and fault tests. `ordinary` holds each operation's template for randomized runs. */
 export function createRecordedRequests(
   learned: Service,
   ordinary: ReadonlyMap<string, Template>,

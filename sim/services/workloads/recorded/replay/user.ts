@@ -379,7 +379,7 @@ export class User {
       givenSecrets.add(String(content.value));
       return content.value;
     }
-    // A plan saved by an older version has no input for some constants.
+    // Use the constant itself, since plans saved by older versions have no input value for some constants.
     if (content.kind === "literal") return content.value;
     if (content.kind === "made-up") return MADE_UP_PASSWORD;
     if (content.kind === "env")

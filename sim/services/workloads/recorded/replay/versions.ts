@@ -36,7 +36,7 @@ export function noteVersions(
       // Different resource types share small ids, so the key for a small id includes a word from the path.
       const key = keyOf(id, path);
       const known = byResource.get(key) ?? [];
-      // Do not treat a known version as new, since a replica may return an old one again.
+      // Add only unseen versions, so that an old version returned by a lagging replica does not count as the newest.
       if (!known.includes(version)) byResource.set(key, [...known, version]);
     }
   }

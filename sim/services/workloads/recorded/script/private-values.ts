@@ -47,8 +47,7 @@ export class PrivateValues {
       visit([body, header, cookie, html, location], "", false);
     }
     for (const text of found) {
-      // Skip values that are field names, as in a `tokenField` setting. A password must be a field name in both requests and
-      // responses.
+      // A value that is also a field name is not private. For a password, that must hold in both requests and responses.
       const uses = Object.values(fieldNames).filter((names) => names.has(text)).length;
       const isField = uses >= (passwords.has(text) ? 2 : 1);
       const isOfProgram = GENERIC.test(text) || (isField && /^[a-z_]+$/i.test(text) && !isRandom(text));

@@ -4,7 +4,7 @@ import { type Account, type Attributed } from "./accounts.ts";
 import { valuesOf } from "./inner-values.ts";
 import type { RecordedExchange } from "./select-requests.ts";
 
-/** Excludes 429, which depends on the recording's pace, and 5xx, which is not behavior to expect. */
+/** Whether a write got a 4xx. A 429 does not count, since it depends only on how fast the requests were recorded. */
 function isRejectedWrite({ request, reply }: RecordedExchange): boolean {
   const status = reply?.status ?? 0;
   return !isRead(request) && status >= 400 && status < 500 && status !== 429;

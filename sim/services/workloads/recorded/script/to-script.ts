@@ -340,7 +340,7 @@ function endsSession({ step, role }: Draft, drafts: readonly Draft[]): boolean {
   );
 }
 
-/** Picks one request per route that changes credentials or deletes the account. Only searches that can undo them send these. */
+/** Picks one request per route that changes credentials or deletes the account. They are sent only by tests that undo them. */
 function accountChangesAmong(harmful: readonly Draft[], kept: readonly RecordedStep[]): RecordedStep[] {
   const names = new Set(kept.map(({ name }) => name));
   const byLabel = new Map<string, RecordedStep>();

@@ -135,7 +135,7 @@ export class StepWriter {
     const status = reply !== undefined && reply.status >= 300 ? reply.status : undefined;
     const step = { ...template, name, account: this.nameOf(account), isSignIn, status, recorded };
     if (exchange.isRejected === true) {
-      // Restore the variables, so that a rejected token or key does not replace the working one.
+      // Restore the environment variables, so that a rejected token or key does not replace the working one.
       for (const [variable, value] of variables) this.variables.set(variable, value);
       return { ...step, onlyIfStored: true };
     }
@@ -191,7 +191,7 @@ export class StepWriter {
         .join("; ");
     const own = this.ofAccount(text, place, exchange);
     if (own !== undefined) return own;
-    // Send a wrong password again. `{{password}}` is every generated account's password, so it would be accepted.
+    // Keep a rejected password wrong. The usual `{{password}}` is every generated account's password, so would be accepted.
     if (exchange.isRejected === true && part === "body" && PASSWORD.test(name)) return WRONG_PASSWORD;
     const usual = part === "path" ? this.inPath(text, place) : this.standInFor(value, place);
     const isPrivate = privateValues.isIn(text, part === "path");
@@ -299,7 +299,7 @@ export class StepWriter {
   private find(value: Id, place: Place, mayStay = false): string {
     const text = String(value);
     const number = memoized(this.numbers, text, () => this.numbers.size + 1);
-    // A small id may refer to seed data, so keep it as the fallback.
+    // Keep a small recorded id as the placeholder's fallback, since it may refer to seed data.
     const { privateValues, sources } = this.facts;
     const shown = mayStay || isSmall(text) || sources.has(text) ? text : RECORDED_ID;
     const fallback = (mayStay || SMALL_ID.test(text)) && !privateValues.isIn(text) ? `=${shown}` : "";
@@ -324,7 +324,7 @@ export class StepWriter {
     )
       return this.find(value, place);
     if (standIn === undefined) return value;
-    // Require a variable only for values that may be keys, since the machine file cannot be loaded without it.
+    // Use an environment variable only for values that may be API keys, since every such variable must be set for a run.
     const isOfService = Object.values(this.facts.env).includes(text);
     if (!isOfService && !isRandom(text) && !UUID.test(text)) return standIn;
     // Each distinct value of a header becomes an environment variable. Limit them, since every request may have its own.
