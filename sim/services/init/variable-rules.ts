@@ -87,7 +87,7 @@ const REASONS_TO_SET: readonly ((signs: Signs) => boolean)[] = [
     signs.kind !== "redis" &&
     signs.kind !== "mongodb" &&
     /USER|PASS/.test(signs.name),
-  // The program failed, and the variable holds a secret or a mail account.
+  // Set the variable if it holds a secret or a mail account and the program failed.
   (signs) =>
     (SECRET_VARIABLE.test(signs.name) || /(?:MAIL|SMTP).*USER/.test(signs.name)) && mayHaveFailedFor(signs),
   // Set an expiry time that a library reads only if the error mentions it, since it may have a default or need another unit.

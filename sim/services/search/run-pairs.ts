@@ -226,7 +226,7 @@ function pairTally(
 ): { own: JobTally; orders: number } {
   const last = confirmed?.record.pairs?.[0] ?? result;
   const { races = [], isUntested } = last;
-  // The confirmation run skips the attempts before the failing one, so take the counts from the search if they are larger.
+  // A confirmation run skips the attempts before the failing one, so use the search's counts if they are larger.
   const { orderCount: orders, faults = [] } =
     (last.isSuspect || last.isAccepted === true) && last.orderCount < result.orderCount ? result : last;
   const { name, warning, cause } = warningOf(catalog, result, confirmed === undefined ? null : last);

@@ -100,7 +100,7 @@ export function openRoutes(access: RouteAccess): Store {
     const url = searchParams.size === 0 ? path : `${path}?${searchParams.toString()}`;
     const identity = `${url} ${text}`;
     const idempotencyKey = Object.entries(headers).find(([name]) => KEY_HEADER.test(name))?.[1];
-    // A stateless mock cannot show that it ignored a duplicate, so assume that it did only if the request looks idempotent.
+    // Whether the mock could recognize a duplicate: it keeps state, or the request looks idempotent.
     const isRecognizable =
       state !== undefined ||
       method === "PUT" ||

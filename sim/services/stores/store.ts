@@ -128,7 +128,7 @@ export class Snapshot {
     return [...surplus(now, rows).map(changeOf(1)), ...surplus(rows, now).map(changeOf(-1))];
   }
 
-  /** Records every table, key or file that is not listed as deleted. */
+  /** Records a deletion for every table, key or file that is not in `places`. */
   keepOnly(places: Iterable<string>): void {
     const kept = new Set(places);
     for (const place of this.places.keys()) if (!kept.has(place)) this.update(place, null);

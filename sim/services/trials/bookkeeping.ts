@@ -19,7 +19,7 @@ const addsItem = ({ path, from, to }: FieldUpdate): boolean => path.includes("[]
 const fieldsIn = ({ effects }: Sample): FieldUpdate[] =>
   changesIn(effects).updates.flatMap(({ fields }) => fields);
 
-/** Whether the request may have updated a version or timestamp. One sample cannot tell, since adding 1 looks like a version. */
+/** Whether the request may have updated a row version or timestamp. One sample cannot tell a version from a counter. */
 export const mayKeepBooks = (sample: Sample): boolean =>
   fieldsIn(sample).some((field) => growsByOne(field) || (setsTime(field) && !isTime(field.from[0])));
 

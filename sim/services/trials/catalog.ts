@@ -132,7 +132,7 @@ function catalogOf(
   const { isIgnored } = stateFilter(leftOut[PARTIAL_FAILURES].ignoredTables);
   const names = listed.map((each) => trialName(each.pair, operationsOf(each).map(labelOf)));
   const used = new Set([...runner.setup, ...listed.flatMap(({ requests }) => requests)]);
-  // Request sequences add requests that the initial probing (`survey`) never sent.
+  // Append `used`, since request sequences contain requests that the initial probing (`survey`) never sent.
   const operations = [...survey.allRequests.filter((request) => used.has(request)), ...used];
   const requests = system.requests(isIgnored);
   const { refusals } = runner.requester;

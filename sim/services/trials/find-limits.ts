@@ -65,7 +65,7 @@ export async function findLimits(
     const { length } = answersOf(seen);
     hasUntested ||= trends.some(
       ({ predictedCounts, step, suggestsLimit }) =>
-        // A falling number has already been driven past zero without a rejection, so only rising numbers count as untested.
+        // A falling number has already gone below zero without a rejection, so only a rising one may hide an untested limit.
         predictedCounts.some((count) => count >= length) || (suggestsLimit && step > 0),
     );
   }

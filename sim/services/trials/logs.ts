@@ -36,7 +36,7 @@ export interface Log {
   readonly isOnlyForRaces: boolean;
 }
 
-/** A table with more writers than this counts as a log even if a read lists its rows. */
+/** A table that more operations than this write to counts as a log, even if a read lists its rows. */
 const WRITERS_MAX = 3;
 
 /** @param nameOf converts a table name to the form used in `accesses` */
@@ -51,7 +51,7 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
       effect.table !== table &&
       effect.isTemporary !== true &&
       !logs.some((log) => log.table === effect.table);
-    // If a request stores nothing else, this write is its purpose and not a side effect.
+    // Whether the write is only a side effect: the request is a read, or it also stores something else.
     const isBeside = (each: Usage): boolean => each.isRead || each.effects.some(isOther);
     const isByProduct =
       writers.some(isBeside) && writers.every((each) => each.isOnlyForRaces || isBeside(each));

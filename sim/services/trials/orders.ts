@@ -27,7 +27,7 @@ export interface Profile {
   readonly isAtomic: boolean;
 }
 
-/** A request with at most this many calls is paused at each of them, since two requests to one route may also share memory. */
+/** A request with at most this many calls is paused at every call, since requests may also conflict through memory. */
 const POINTS_MAX = 8;
 const OFFSETS_MAX = 16;
 const WAITS_MAX = 16;

@@ -189,7 +189,7 @@ export class Survey {
       if (each.request.f === f) this.candidates.delete(identity);
   }
 
-  /** Retries writes that had no effect after related writes. An undo, for example, is always accepted but needs something to undo. */
+  /** Retries each write that had no effect, this time after a related write. An undo, for example, needs something to undo. */
   private async enableIdle(): Promise<void> {
     const storing = this.operations.filter((each) => this.stores(each));
     for (const of of this.operations.filter(
@@ -250,7 +250,7 @@ export class Survey {
     return found;
   }
 
-  /** For each limit that the operation can reach, the last request that is accepted and the next one. */
+  /** For each limit that the operation can reach, returns the last accepted request and the first rejected one. */
   async limitsOf(of: Surveyed, isIgnored = this.isIgnored): Promise<Limits["reached"]> {
     if (this.skips(of)) return [];
     const { reached, hasUntested } = await findLimits(this, of, isIgnored);
@@ -276,7 +276,7 @@ export class Survey {
     return this.readsIn(writes[0]?.before ?? [], writes);
   }
 
-  /** As `readsFor`, for another state than that of the first request. */
+  /** Like `readsFor`, but in the state that `before` leads to, instead of the first write's state. */
   readsIn(before: readonly PlanOperation[], writes: readonly Candidate[]): PlanOperation[] {
     const later = writes.flatMap(({ request }) => this.ofTests?.readsAfter(request.input as string) ?? []);
     if (later.length > 0) return [...new Set(later.map((read) => this.planned(read)))];

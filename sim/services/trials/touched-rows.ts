@@ -17,7 +17,7 @@ export interface EarlierStep {
 }
 
 export interface TouchedRow {
-  /** A new row has no identity that two requests could share, so it is named after a row that it refers to, or else after its table. */
+  /** The row's name across runs. A new row has no stable id, so it is named after a row that it refers to, or its table. */
   readonly name: string;
   readonly effect: Effect;
   readonly isNew: boolean;

@@ -36,7 +36,7 @@ export interface TrialSubject {
 /** All request pairs worth testing in a system, as plain data. The pair at index 0 has seed 1. */
 export interface TrialCatalog extends Omit<Trials, "pairs" | "isSearch"> {
   readonly scenario: TrialScenario;
-  /** When the system's first start is complete. Set only if trials begin after that first start. */
+  /** When the system's first startup is complete. Set only if tests skip that startup by using its saved state. */
   readonly firstReadyMs?: number;
   readonly operations: readonly PlanOperation[];
   readonly pairs: readonly CatalogPair[];

@@ -122,7 +122,7 @@ function appOf(
 }
 
 function backendOf(name: string, machine: Machine, project: Draft | undefined): Backend {
-  // `cache()` is the only built-in machine that has a `named` property.
+  // A machine with a `named` property is `cache()`, which stands in for Redis.
   const [kind, given] = "named" in machine ? ["redis", {}] : (Object.entries(machine)[0] ?? []);
   const { port, password, database, replicaSet, persistence, buckets, users, mailboxPort, routes } =
     fieldsOf(given);

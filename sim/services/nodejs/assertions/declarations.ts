@@ -30,7 +30,7 @@ export function findDeclarations(javaScript: string): Declaration[] {
   function exportOf(node: Node | null | undefined): string | null | undefined {
     if (node?.type === "Identifier") return bindings.get(node.name);
     if (node?.type === "AwaitExpression") return exportOf(node.argument);
-    // Compilers write `(0, assert_1.always)(...)` and `__importStar(require(...))`.
+    // Compilers emit calls such as `(0, assert_1.always)(...)`, where the function is the last expression.
     if (node?.type === "SequenceExpression") return exportOf(node.expressions.at(-1));
     if (node?.type === "MemberExpression")
       return exportOf(node.object) === null ? keyOf(node.property) : undefined;

@@ -22,7 +22,7 @@ export function decodeRequest({ method, url, headers, body }: RecordedCall): Sen
   return sentCallOf({ method, path, searchParams, headers: Object.fromEntries(headers), text });
 }
 
-/** Returns a function that decides whether to keep a call. */
+/** Returns a function that decides whether to keep a recorded call, so that repeats of one operation stay limited. */
 export function createCallLimit(): (recorded: RecordedCall) => boolean {
   const operations = new Map<string, Operation>();
   return (recorded) => {

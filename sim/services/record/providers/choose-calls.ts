@@ -28,7 +28,7 @@ export function chooseCalls(calls: readonly LinkedCall[]): LinkedCall[] {
   const objectOf = (each: LinkedCall) =>
     isCreation(each) ? each.played : (each.played.subject ?? each.played);
 
-  /** A failed call is kept only if no such call succeeded, or if the failure resulted from earlier calls on the same object. */
+  /** Keeps a failed call only if no call of its kind succeeded, or if earlier calls on the same object caused the failure. */
   function isNeeded(each: LinkedCall, at: number, same: readonly LinkedCall[]): boolean {
     if (succeeds(each) || !same.some(succeeds)) return true;
     if (each.status >= 500 || PASSING.has(each.status) || !each.played.isSubjectInPath) return false;

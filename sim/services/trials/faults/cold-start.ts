@@ -118,7 +118,7 @@ async function afterColdStart(
   site.calls.traceSources(false);
   stop();
   await runner.idle(recoveryMs);
-  // Exiting is a valid way to recover, also where the machine file has no supervisor.
+  // Restart a program that has exited. Exiting is a valid way to recover, even if nothing is configured to restart it.
   if (
     site
       .endings()

@@ -15,7 +15,7 @@ export const isStuck = ({ first: { diff } }: Attempt, verdict: Verdict | null): 
   diff.extent === "partial" &&
   diff.stuck.length > 0;
 
-/** Checks only the stuck values, since skipping a day has side effects of its own. Giving up while a charge remains is no recovery. */
+/** Whether the stuck values have moved on. Giving up while a charge remains does not count as recovery. */
 export function hasRecovered(before: EffectDiff, after: EffectDiff): boolean {
   const kept = before.stuck.filter((each) => after.stuck.some((other) => isSameValue(each, other)));
   const hasMoved =

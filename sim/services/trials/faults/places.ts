@@ -177,7 +177,7 @@ class FaultPointList {
       for (const each of [...deliveries, ...placesAt(long.points.filter(this.isWorthTrying))])
         places.push({ ...each, pair: { ...each.pair, workMs } });
     }
-    // Only a request with several durable steps can be left half done.
+    // Rank requests with several committed steps first, since only those can be left half done.
     const hasSteps = (long?.points ?? points).filter(({ isDurable }) => isDurable).length > 1;
     return { places, rank: 2 * Number(hasSteps) + Math.sign(deliveries.length) };
   }

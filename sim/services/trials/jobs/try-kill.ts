@@ -25,7 +25,7 @@ const RUNS_MAX = 8;
 interface Ended {
   /** The final state. Reads are also sent before the long pause, since tokens expire during it. */
   readonly seen: Observation;
-  /** The tables that keep changing with later runs. They reflect the number of runs, which a restart alters. */
+  /** The tables that change with every run of the job. Their content depends on the number of runs, which a restart alters. */
   readonly recurring: ReadonlySet<string>;
 }
 

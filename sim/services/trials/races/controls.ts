@@ -14,7 +14,7 @@ export interface Controls {
   readonly orders: readonly Outcome[];
   /** Repeated runs of the sequential orders. If an order can end in several states, `orders` has a run for each state. */
   readonly reruns?: readonly Outcome[];
-  /** A sequential order with both requests in the same clock second. Run only if a duplicate value is found. */
+  /** A sequential run with both requests in the same clock second. It is made only if a duplicate value is found. */
   readonly inOneSecond?: Outcome;
   /** Baseline runs, null until made: one with no request, and one of each request alone if only that request was accepted. */
   readonly parts: { readonly alone: readonly (Outcome | undefined)[]; readonly untouched: Outcome } | null;

@@ -95,7 +95,7 @@ function newRowsByKey({
 }
 
 function isWrittenByBoth({ observation }: Outcome, table: string): boolean {
-  // An effect's table name may have a schema or database prefix.
+  // `table` may have a schema or database prefix that the name in a call lacks.
   const isTable = (name: string): boolean =>
     patternOf(name) === patternOf(table) || table.endsWith(`.${name}`);
   const writes = observation.calls.filter(({ request }) => request.access?.writes.some(isTable));

@@ -34,7 +34,7 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
 
   function sentence(whole: Difference): string {
     const { key, field, got, expected } = withoutSharedItems(whole);
-    // Use an operation's label only for a read's result, since a real table may have the same name as an operation.
+    // Show an operation's label only if the difference is in a read's result, since a table may be named like an operation.
     const table = tables.has(whole.table) && !("read" in verdict) ? whole.table : labelOf(whole.table);
     const values = [...new Set(expected)].map(value);
     const when =

@@ -18,7 +18,7 @@ import type { TouchedRow } from "../touched-rows.ts";
 export interface Obligation {
   readonly f: string;
   readonly table: string;
-  /** The pairs in which both requests touch one of its rows. */
+  /** The request pairs in which both requests touch the same row of `table`. */
   readonly pairs: readonly ListedPair[];
   /** Why no competing request was found, or undefined if all that are needed were found. */
   readonly why: string | undefined;
@@ -103,7 +103,7 @@ class Rivals {
   async forOtherParent(): Promise<string | undefined> {
     const { of } = this;
     const parent = this.parentOf(of);
-    // A setup has only two resources of each kind, so a transfer in the opposite direction counts too.
+    // Whether `b` uses other resources than `a`. The setup has only two of each kind, so a reversed transfer counts too.
     const isRival: IsRival = ({ request: a }, { request: b, before }) =>
       a.f === b.f &&
       (of.source.session === undefined

@@ -131,7 +131,7 @@ export class PairList {
       }
   }
 
-  /** Two routes may conflict without writing one row: one reads what the other writes, or they share memory. */
+  /** Pairs two different routes if one reads what the other writes, or if they share in-memory state. */
   private async addAcross(a: Surveyed, b: Surveyed): Promise<void> {
     const { survey } = this;
     const [first, second] = [this.withoutLogs(a), this.withoutLogs(b)];

@@ -23,7 +23,7 @@ export interface Rule {
   readonly orders: readonly Order["kind"][];
   /** Restricts the rule to runs in which all requests were accepted, or in which at least one was rejected. */
   readonly when?: "accepted" | "refused";
-  /** Whether all reads must be sent before this rule is trusted, since they may clear the race or show more damage. */
+  /** Whether this rule needs the results of all reads, since they may show that the race is harmless or more harmful. */
   readonly needsReads?: boolean;
   /** Returns the evidence of damage, or null if there is none. */
   readonly find: (race: Outcome, controls: Controls) => object | null;

@@ -160,7 +160,7 @@ async function withSources({ context, runs, judge }: Trying, warning: Suspect): 
   return again?.verdict.kind === warning.verdict.kind ? again : warning;
 }
 
-/** Whether the suspected race shows on a fresh system before the long wait. If so, it healed during that wait. */
+/** Whether the race shows on a fresh system without the long wait. If so, its damage was repaired during that wait. */
 async function showsAtFirst({ context, runs, judge }: Trying, { race, verdict }: Suspect): Promise<boolean> {
   // Believe a wrong read without a rerun. One that later disappears is typical of a cached value with a short TTL.
   if ("read" in verdict) return true;

@@ -106,7 +106,7 @@ function lostPushes(one: Played, all: Played, main: number): LostPush[] {
   );
 }
 
-/** The key that merges differences into one finding. All 401s (or 429s) merge, since per-instance state fails every route alike. */
+/** The key for merging differences into one finding. All 401s or 429s share one, as per-instance state breaks every route. */
 export function causeOf(difference: Difference): string {
   if ("table" in difference) return `${difference.rule}: ${difference.table}`;
   const { rule, got, expected } = difference;

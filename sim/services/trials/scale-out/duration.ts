@@ -47,7 +47,7 @@ function replay(context: ScaleOutContext, script: Script, writeCount: number): P
   return play(context, cut(script, writeCount), "all");
 }
 
-/** @param isOver called with the time since the last check and the time since the difference began */
+/** Waits for a difference to end. @param isOver gets the time since the last check and since the difference began */
 async function watch(
   { patienceMs }: ScaleOutContext,
   looksMs: readonly number[],

@@ -92,7 +92,7 @@ async function watchJobs(
   if (given === undefined) while (goesOn(site.nowUs() - sentUs)) await site.driver.wait(MINUTE_US / 1000);
   const toUs = given?.toUs ?? Math.ceil(site.nowUs() / MINUTE_US) * MINUTE_US + 47e6;
   const late = await cluster.wait(Math.max(0, toUs - site.nowUs()) / 1000);
-  // Count all new rows, but only the numeric changes made after the requests finished.
+  // Count all new rows, but count changes to numbers only if they happened after the requests had finished.
   const rows = counted(context, writes, reads, [...writes.flatMap(({ effects }) => effects), ...late]);
   const numbers = [...counted(context, writes, reads, late).counts].filter(([, { field }]) => field !== null);
   return { writes, marks: rows.marks, counts: new Map([...rows.counts, ...numbers]), span: { fromUs, toUs } };

@@ -101,7 +101,7 @@ class ResourceSetup {
     return route.method === "POST" && route.slots.length === 0 && (hasList || this.nouns.some(isUsed));
   }
 
-  /** Tries each route twice, because a body may refer to a kind of resource that is created later. Removes those that work. */
+  /** Creates a resource with each waiting route. Tries each twice, as its body may refer to a resource created later. */
   private async createAll(waiting: Set<Route>, userCount: number): Promise<void> {
     for (const route of [...waiting, ...waiting]) {
       const used = waiting.has(route) ? await this.create(route, 1, 0) : null;

@@ -59,7 +59,7 @@ export function expectationsOf(
     const others = [...lastWritesTo(creation), ...deletionsOf(creation)].filter(
       (write) => write !== creation,
     );
-    // Deleting a parent counts even if it finished earlier, because it may cascade later in the background.
+    // Whether a write may have removed the resource. An earlier deletion of a parent counts, as it may cascade later.
     const mayRemove = (write: Exchange): boolean =>
       write.endMs >= creation.startMs || (hasDeleted(write) && write.path !== path);
     if (others.some(mayRemove) || unknown.some(mayRemove)) return [];

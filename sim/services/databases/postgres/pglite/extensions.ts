@@ -101,7 +101,7 @@ export function createLibraries(): Libraries {
 
 /** Wraps a function of type `(i32, i32) => i32` as a WebAssembly function, since Emscripten accepts only those as exports. */
 function toWasmFunction(f: WasmFunction): WasmFunction {
-  // (module (import "e" "f" (func $f (param i32 i32) (result i32))) (export "f" (func $f)))
+  // These bytes encode (module (import "e" "f" (func $f (param i32 i32) (result i32))) (export "f" (func $f))).
   const bytes = Buffer.from("0061736d0100000001070160027f7f017f02070101650166000007050101660000", "hex");
   return new WebAssembly.Instance(new WebAssembly.Module(bytes), { e: { f } }).exports["f"] as WasmFunction;
 }

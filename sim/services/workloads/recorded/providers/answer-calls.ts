@@ -74,7 +74,7 @@ function rankOf(
     ([place, value]) => !isOpen(value) && String(value) !== String(values.get(place)),
   );
   const isTopLevel = (place: string): boolean => place.split(".").length === 2;
-  // A different top-level string together with a missing top-level field indicates a different operation.
+  // Treat it as another operation if a top-level string differs and a top-level field is missing.
   const hasOtherWord = differing.some(([place, value]) => typeof value === "string" && isTopLevel(place));
   if (hasOtherWord && fields.some(([place]) => !values.has(place) && isTopLevel(place))) return undefined;
   const since = about.findIndex(({ name }) => name === kind.after);
@@ -188,7 +188,7 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
       );
       const [scope, previous] = [scopeOf(relations, last), last];
       const own = (last = played(kind.name, call, relations, made, previous));
-      // A list or search call without a known id uses the values of the newest matching call.
+      // Finds the earlier call that a placeholder names. A list or search call without a known id uses the newest one.
       const named = (name: string) =>
         scope.get(name) ??
         (relations.subject ? undefined : [...newestFirst(previous)].find((each) => each.name === name));

@@ -212,7 +212,7 @@ function isUsedUp({ step }: Template, { log }: Player): boolean {
   return last !== undefined && !isFailure(last) && !isUnauthorized(last) && last.reply.status !== 429;
 }
 
-/** Whether random runs would still have a write to send if this write and similar ones were sent only while signing in. */
+/** Whether randomized runs would still have a write to send if this write and similar ones moved into the sign-in. */
 function leavesOtherWrite(template: Template, working: readonly Template[], { templates }: Service): boolean {
   const moved = [template, ...[...templates.values()].filter(({ isSetup }) => isSetup === true)];
   const forms = new Set(moved.map(({ step }) => formOf(step)));

@@ -41,7 +41,7 @@ export interface ConfirmedLinks {
 function marksOf(played: Played, player: WatchingPlayer): string[] {
   const { template, parts } = played;
   if (template.isRead) return offersOf(template.step, { body: parts.body }).some(isIdOffer) ? ["an id"] : [];
-  // Omit key and file names, because they may contain ids. SQLite counts as a file.
+  // Name only database tables, because key and file names may contain ids. SQLite counts as a file.
   return (player.changes.get(played) ?? []).map(({ target, isInDatabase }) =>
     isInDatabase ? target : "another store",
   );
@@ -134,7 +134,7 @@ export async function confirmLinks(
       templates.set(name, { ...template, slots });
       break;
     }
-    // The id's source is not at fault if the request was rate-limited, or if it works with new resources.
+    // Do not blame the id's source if the request was rate-limited, or if it works with newly created resources.
     if (corrections.has(name) || status === 429) continue;
     const anew = player.playAnew(template, caller);
     if (!(await works(anew, doubt.marks))) unconfirmed.set(name, await anew);

@@ -61,7 +61,7 @@ export function recordedNumbersOf({ slots }: Template): Map<string, Id> {
   const numbers = new Map<string, Id>();
   const paths = new Set<string>();
   for (const { key, place, content, recorded } of slots) {
-    // Include values taken from responses, since an amount may have matched an id or a version there only by coincidence.
+    // Include numbers that seem to come from responses, since an amount may equal an id or a version by coincidence.
     const linked = content.kind === "link" && place.part === "body" ? recorded : undefined;
     const value =
       content.kind === "sample" ? sampleValue(content) : "value" in content ? content.value : linked;

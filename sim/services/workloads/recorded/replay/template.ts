@@ -47,7 +47,7 @@ export interface Template {
   readonly isSetup?: boolean;
   /** Set for an ordinary write that was recorded during signing in. Says whether the service accepts it more than once. */
   readonly setupWrite?: "once" | "repeatable";
-  /** True for a sign-in request that the race search sends on its own, but that each user still needs to get a session. */
+  /** True for a sign-in request that is tested for races on its own, but that each user must still send to get a session. */
   readonly leadsToSession?: boolean;
   /** True if the request never succeeded in the fault-free replay. */
   readonly isRefused?: boolean;

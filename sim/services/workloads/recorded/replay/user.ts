@@ -296,7 +296,7 @@ export class User {
       return status === step.status && !redirect
         ? undefined
         : `HTTP ${status} ${reply.error ?? bodyText()}`.trim();
-    // A redirect to the login page is normal after a sign-up.
+    // These requests may redirect to the login page without having failed, as a sign-up often does.
     const mayGoToLogin =
       step.account === VISITOR ||
       template.leadsToSession === true ||

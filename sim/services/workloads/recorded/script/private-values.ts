@@ -9,7 +9,7 @@ import type { RecordedExchange } from "./select-requests.ts";
 import { EMAIL, GENERIC, PASSWORD, PHONE } from "./stand-ins.ts";
 
 const LENGTH_MIN = 4;
-/** A shorter path segment counts as part of the route, even if it is also somebody's password. */
+/** A path segment shorter than this is never treated as private, even if it equals somebody's password. */
 const SEGMENT_LENGTH_MIN = 6;
 /** Matches UI text and URLs, which settings and translations store under names such as `resetPassword`. These are not secrets. */
 const ABOUT_SECRETS = /\s|^\/|pass|token|secret/i;
