@@ -109,7 +109,7 @@ function valueFor(signs: Signs, database: Kind | undefined): string | undefined 
   const { name, kind, lacksLogin, isPaired, isWanted, readAt, errorText } = signs;
   if (lacksLogin && !OF_OTHERS.test(name)) {
     if (FIRST_ACCOUNT.test(name) || isPaired) return accountValue(name);
-    // A single-user server has only a password variable.
+    // Also set a password variable with no matching user name, as a single-user server has.
     if (isWanted && isPassword(name) && !hasDefault(name, readAt)) return accountValue(name);
   }
   const isTlsSwitch = isServer(kind) && /(?:SSL|TLS)(?:_ENABLED?|_?MODE)?$/.test(name);

@@ -142,7 +142,7 @@ export const SESSION = {
   begun: "begun",
   /** Created if a process fails to write its events. */
   damaged: "damaged",
-  /** Created if the recorded command runs tests. */
+  /** The marker file that is created if the recorded command runs tests. */
   tests: "tests",
   files: "files",
   state: "state",

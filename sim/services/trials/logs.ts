@@ -66,7 +66,7 @@ export function logsOf(usages: readonly Usage[], nameOf: (table: string) => stri
       const isLedger = writers.filter((each) => recordsAmount(each, table)).length > writers.length / 2;
       const reason = reasonOf(table, writers, own, { isListed: readers.length > 0, isSeen });
       const isOnlyForRaces = writers.length === 1 || isLedger;
-      // A single-use request's extra write may be the very thing that it grants, so keep comparing it.
+      // Do not treat the table as a log if a single-use request writes it, since the row may be what that request grants.
       const mayBeGrant =
         (writers.length === 1 || reason === "counter") && !writers.every((each) => each.isRepeatable);
       if (reason !== null && !mayBeGrant) logs.push({ table, reason, isOnlyForRaces });

@@ -41,7 +41,7 @@ export const storedMovementsIn = ({ effects }: Observation): StoredMovement[] =>
     )
     .filter(({ start, step }) => Math.abs(step) > 0 && !isTime(start + step));
 
-/** The queries that precede a write. A limit can race only if it is checked separately from the write. */
+/** The queries up to the last write. Only a limit that is checked in a separate query can be bypassed by a race. */
 function checksAmong(calls: readonly LiveCall[]): LiveCall[] {
   const lastWrite = calls.findLastIndex(({ request }) => (request.access?.writes.length ?? 0) > 0);
   return calls.slice(0, lastWrite + 1).filter(isQuery);

@@ -76,7 +76,7 @@ export async function verifyTrials(runs: VerificationRuns): Promise<Conclusion> 
 
   const same = await search(runs, own);
   if (same.end !== null) return same.end;
-  // Newly found fault points can replace a saved one that no longer exists. A saved race pair or redelivery has no replacement.
+  // A saved fault point that no longer exists can be replaced by newly found ones. A saved race or redelivery cannot.
   const hasCall = saved.trials?.pairs.every(({ fault }) => fault !== undefined && "at" in fault) === true;
   if (gaps.isUntested && (!hasCall || same.plan === null))
     return { verdict: "not-tested", reason: gaps.phrases.join("; ") };

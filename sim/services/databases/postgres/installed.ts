@@ -86,7 +86,7 @@ export function postgresServer(
       ...INITDB,
       ...localeOptions(copies()[0]?.locale),
       ...(copies()[0]?.server?.traits[CTYPE] === "Unicode" ? ["--lc-ctype=C.UTF-8"] : []),
-      // Keep the files after a failure, or we could not detect that the disk was full.
+      // Stop `initdb` from deleting its files after a failure, or we could not detect that the disk was full.
       "--no-clean",
     ],
     args({ data, socket }) {

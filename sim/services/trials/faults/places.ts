@@ -289,7 +289,7 @@ class FaultPointList {
   /** The request with an idempotency key, if the service makes use of one. */
   private async withKey(of: Surveyed): Promise<PlanOperation | null> {
     const own = keyIn(of.seen);
-    // A hand-written operation may draw a new key each time.
+    // A hand-written operation may generate a new idempotency key each time, so check that the key stays the same.
     if (own !== undefined) return keyIn(await this.observe(of, [of.request], 0)) === own ? of.request : null;
     const keyed = this.keyUses.get(of);
     if (keyed === undefined) return null;

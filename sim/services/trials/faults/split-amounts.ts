@@ -172,7 +172,7 @@ export function splitsTransfer(stage: Stage): boolean {
   if (splitsPostings(stage)) return true;
   const { applied, omitted } = partsOf(stage, []);
   const isOnlyEffect = fullEffectOf(stage.diff).length === 2;
-  // Check this only if there are no other writes. Otherwise the two rows may just be notifications to both parties.
+  // Two opposite rows count as a transfer only if nothing else is written. Otherwise they may just be notifications.
   if (isOnlyEffect && splitsDoubleEntry(stage, [])) return true;
   return applied.some(
     (each) =>

@@ -231,7 +231,7 @@ class FaultTrials {
     if (!isOver && breaksSomething(tried.fault) && hasOtherValues && (await baseline.learnSteps()))
       attempt = record(undefined);
     if (tried.fault === "slow-worker") {
-      // Without a fault, the worker and the commit may run in either order, so the control forces the worker to go first.
+      // The worker may run before or after the commit even without a fault, so make it run first in the control run too.
       const commit = baseline.points.find(({ at }) => !at.isLate && isCommitPoint(at));
       const all = await baseline.control(true, longMs, isFresh, commit);
       attempt = record({ all, none: await baseline.control(false, longMs, isFresh) });

@@ -102,7 +102,7 @@ export async function learnLinks(
   }
 
   for (const step of steps) await learn(step);
-  // Retry requests whose resource existed before the recording, since a later request may have created one like it.
+  // Retry rejected requests and those with more links available now, since a later request may have created their resource.
   const links = (template: Template | undefined): number =>
     template === undefined ? 0 : linksOf(template).length;
   const again = steps.filter((step) => {

@@ -86,7 +86,7 @@ export function createRecordedRequests(
         builder.logins = await logInUsers(keep, {
           input: { inOrder: true, ...(until !== undefined && { until }) },
         });
-      // Trigger these emails again, since the sign-in has used up their URLs and codes.
+      // Resend the requests that trigger emails, since the sign-in has used up the URLs and codes in the earlier emails.
       for (const source of new Set(others.flatMap((each) => mailSourcesOf(each, service))))
         for (const style of [0, 1]) {
           const choice = { ...USUAL_CHOICE, style, values: SETUP_VALUES };
