@@ -44,7 +44,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(majority).toMatch(/^abdlinearizable.*kept$/);
     expect(await page.locator(".summary li").count()).toBeGreaterThan(0);
     const tables = page.locator("main table");
-    expect(await tables.count()).toBe(4);
+    expect(await tables.count()).toBe(5);
     for (const name of ["near, partitions", "far, partitions"]) {
       const section = page.locator("section", { has: page.getByRole("heading", { name, exact: true }) });
       expect(await section.locator("tbody tr").count()).toBe(2);
@@ -68,9 +68,7 @@ describeInBrowser("the page of a study, from a file", () => {
     const { page } = await browser.open(html);
     const rows = page.locator("#broken tbody tr");
     expect(await rows.count()).toBe(2);
-    expect(await rows.first().textContent()).toMatch(
-      /^naivenear, partitionsnot guaranteed in those runs: linearizable in /,
-    );
+    expect(await rows.first().textContent()).toMatch(/^naivenear, partitionslinearizable in /);
     expect(await rows.first().locator("code").textContent()).toMatch(
       /^npx cache-sim replay small\.yaml --policy naive --seed \d+ --under "near, partitions"$/,
     );

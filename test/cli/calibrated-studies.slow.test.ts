@@ -44,7 +44,7 @@ scenario:
 
 const CALIBRATED = "{ calibration: costs.json }";
 const explore = (file: string, ...flags: string[]) =>
-  cliInProcess(["explore", file, "--workers", "1", ...flags]);
+  cliInProcess(["explore", file, "--workers", "1", "--full", ...flags]);
 const flat = (text: string): string => text.replaceAll(/\s+/g, " ");
 
 test("a study marks a throughput as calibrated, and treats differences within the error as ties", async () => {
@@ -53,13 +53,13 @@ test("a study marks a throughput as calibrated, and treats differences within th
   const { code, stdout } = await explore(file, "--out", out);
   expect(code).toBe(0);
   expect(flat(stdout)).toContain("abd 1000/s, calibrated, error 50%, of ratios 20% ");
-  expect(flat(stdout)).toContain("quorum 1100/s, calibrated, error 50%, of ratios 20% = ");
-  expect(flat(stdout)).toContain("raft 2000/s, calibrated, error 50%, of ratios 20% +1000/s ");
-  expect(flat(stdout)).toContain('quorum may miss "throughput > 800"');
+  expect(flat(stdout)).toContain("quorum 1100/s, calibrated, error 50%, of ratios 20% (=) ");
+  expect(flat(stdout)).toContain("raft 2000/s, calibrated, error 50%, of ratios 20% (+1000/s) ");
+  expect(flat(stdout)).toContain('quorum is undecided on "throughput > 800"');
   expect(flat(stdout)).toContain("abd and quorum are dominated by raft");
   expect(flat(stdout)).not.toContain("dominated by quorum");
   const report = (extension: string): string => readFileSync(join(out, `s.${extension}`), "utf8");
-  expect(report("md")).toContain("1100/s [1100/s, 1100/s], calibrated, error 50%, of ratios 20% (=)");
+  expect(report("md")).toContain("1100/s, calibrated, error 50%, of ratios 20% (=)");
   expect(report("html")).toContain("calibrated, error 50%, of ratios 20%");
   expect(report("csv")).toMatch(
     /,cpu_costs,ratio_error,value_error,within_error\n.*,throughput,1000.*,calibrated,0\.2,0\.5,false\n/,

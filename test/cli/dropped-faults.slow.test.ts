@@ -24,6 +24,6 @@ test("a campaign counts the runs from which the fault budget removed a crash", a
 test("a study injects crashes beyond the fault budget, and reports this and its arrival model", async () => {
   const text = await output(`policies: [abd], seeds: 2, scenario: { ${SCENARIO} }`, "explore");
   expect(text).toContain("2 of 2 runs had faults beyond the fault budget");
-  expect(text).toContain("Open loop: ");
+  expect(text).toContain("Arrivals: at fixed times");
   expect(text).not.toContain("skipped faults");
 });

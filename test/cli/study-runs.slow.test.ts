@@ -65,8 +65,6 @@ seeds: 2
     "./dice.mjs could not finish 2 runs (all), first with seed 1: ",
   );
   expect(stdout).toContain("abd is the cheapest that meets all bounds");
-  expect(stdout.replaceAll(/\s+/g, " ")).toContain(
-    "./dice.mjs is excluded: it could not finish 2 runs (all).",
-  );
+  expect(stdout.replaceAll(/\s+/g, " ")).toContain("./dice.mjs is excluded: it could not finish 2 runs.");
   expect(code).toBe(1);
 });

@@ -1,8 +1,8 @@
-import { failureOf } from "../../experiments/study/study-row.ts";
 import { join } from "node:path";
 import { measures } from "../../engine/check/measures/index.ts";
 import { alignedLines } from "../../campaign/report/text/columns.ts";
-import { renderStudy } from "../../experiments/report/study/table.ts";
+import { failureText } from "../../experiments/report/study/answer.ts";
+import { renderStudy, verdictLines } from "../../experiments/report/study/screen.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { explore, NothingToReportError } from "../../experiments/study/explore.ts";
@@ -68,22 +68,24 @@ async function exploreStudies(
       );
       const report = await explore(study, { pool, ...listeners, signal: interrupt.signal }).finally(stop);
       status.clear();
-      printLines(stdout, renderStudy(report, file, pageFor(stdout, env)));
-      if (report.rows.some(({ failed }) => failed.count > 0)) exitCode = EXIT.violation;
-      if (report.policies.some((policy) => failureOf(report.rows, policy) !== null))
-        exitCode = EXIT.violation;
-      // Also fail if the additional runs that confirm a search candidate violated a guarantee or could not finish.
-      if (report.search?.candidates.some(({ confirmation }) => confirmation?.eliminatedBy?.bound === null))
-        exitCode = EXIT.violation;
-      if (flags.out === undefined) continue;
-      const options = { folder: flags.out, studyFile: file, pagesMax: flags.pages, registry };
-      const { page, problems } = await writeStudyReports(study, report, options);
-      if (problems.length === 0) {
-        printLines(stdout, ["", visible(`reports: ${join(flags.out, page)} (.md, .csv, .json)`), ""]);
-      } else {
+      const invocation = {
+        file,
+        isFull: flags.full,
+        isQuick: flags.quick,
+        hasReports: flags.out !== undefined,
+      };
+      const page = pageFor(stdout, env);
+      printLines(stdout, [...(index === 0 ? [] : [""]), ...renderStudy(report, invocation, page), ""]);
+      if (failureText(report) !== null) exitCode = EXIT.violation;
+      if (flags.out !== undefined) {
+        const options = { folder: flags.out, studyFile: file, pagesMax: flags.pages, registry };
+        const { page: html, problems } = await writeStudyReports(study, report, options);
+        if (problems.length === 0)
+          printLines(stdout, [visible(`reports: ${join(flags.out, html)} (.md, .csv, .json)`)]);
+        else if (exitCode === EXIT.ok) exitCode = EXIT.usage;
         printLines(stderr, problems);
-        if (exitCode === EXIT.ok) exitCode = EXIT.usage;
       }
+      printLines(stdout, verdictLines(report, invocation, page));
     }
   } catch (error) {
     if (!(error instanceof NothingToReportError)) throw error;

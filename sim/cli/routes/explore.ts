@@ -6,13 +6,14 @@ export const explore = {
   brief: "Compare policies by cost, latency, staleness and losses",
   usage: ["STUDY... [FLAGS]"],
   intro: `Compares replication policies by their cost and by the invariants they violate.
-All policies run with the same networks, faults, workloads and seeds. Each
-figure has a 95% confidence interval and its paired difference from a baseline.
+All policies run with the same networks, faults, workloads and seeds. With
+--full, each figure has a 95% confidence interval and its paired difference
+from a baseline.
 
 A study is a YAML file that lists policies, parameters, networks, faults,
 workloads and measures. It may also set bounds, such as a maximum latency. The
-output then names the cheapest policy that meets them, and the bound that each
-other policy misses.`,
+output is one screen: the cheapest policy that meets them, a table of all
+policies against the bounds, and the assumptions.`,
   outro: `FORMATS
   --out DIR writes html, md, csv and json files. The html file links to HTML
   reports of some runs that violate an invariant.
@@ -27,6 +28,7 @@ EXAMPLES
     seeds: parsed(wholeNumber(2, 100_000), "N", "Maximum seeds; overrides the study"),
     precision: parsed(parsePrecision, "SHARE", "Stop when all intervals are this narrow"),
     quick: toggle("Two seeds; skip confirmation and safeLoad"),
+    full: toggle("Also print every table"),
     workers,
     out: text("DIR", "Folder for the reports"),
     // Keep the default low, because each page needs a fully recorded run and several hundred kilobytes.

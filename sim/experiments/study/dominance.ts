@@ -49,7 +49,7 @@ export function dominancesOf(report: StudyReport): Dominance[] {
 type Comparison = "better" | "worse" | "equal";
 
 /** Compares `a` with `b` in one measure by their paired difference. Null if the report has none for this pair. */
-export function comparePaired(
+function comparePaired(
   { baseline, measures }: StudyReport,
   a: StudyRow,
   b: StudyRow,

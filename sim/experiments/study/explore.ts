@@ -19,6 +19,8 @@ import type { StudyRow } from "./study-row.ts";
 export interface StudyReport {
   readonly name: string;
   readonly story: string;
+  /** A sentence for each input of the study. Older reports lack this field. */
+  readonly assumptions?: readonly string[] | undefined;
   readonly baseline: string;
   /** The number of seeds that ran, from seed 1 on. */
   readonly seeds: number;
@@ -92,6 +94,7 @@ export async function explore(study: Study, options: ExploreOptions): Promise<St
     const report: StudyReport = {
       name: study.name,
       story: study.story,
+      assumptions: study.assumptions,
       baseline: study.baseline,
       seeds,
       isInterrupted: isCutShort || signal?.aborted === true,

@@ -19,6 +19,7 @@ import {
 import { type FileKind, readText } from "../../engine/plan/load/load-text.ts";
 import { isSubjectFile } from "../../engine/contract/subject-file.ts";
 import { isSameSubject, subjectBaseName, subjectProblem } from "../../engine/contract/subject-text.ts";
+import { assumptionsOf } from "./assumptions.ts";
 import { composeConditions } from "./compose-conditions.ts";
 import { composeYears } from "./frequencies.ts";
 import {
@@ -107,6 +108,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     value: {
       name,
       story,
+      assumptions: assumptionsOf(input, conditions),
       candidates,
       conditions,
       ...(sweeps.length > 0 && { sweeps }),

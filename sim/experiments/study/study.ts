@@ -169,6 +169,7 @@ export interface Year {
 export interface Study {
   readonly name: string;
   readonly story: string;
+  readonly assumptions?: readonly string[];
   readonly candidates: readonly StudyCandidate[];
   readonly conditions: readonly StudyCondition[];
   readonly sweeps?: readonly Sweep[];

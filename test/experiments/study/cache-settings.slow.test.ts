@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { knownNames, registry } from "../../../sim/cli/known.ts";
 import { valueOf } from "../../../sim/engine/plan/load/load-problem.ts";
-import { basisOf } from "../../../sim/experiments/report/study/summary.ts";
+import { limitsOf } from "../../../sim/experiments/report/study/summary.ts";
 import { runCell } from "../../../sim/experiments/study/cell.ts";
 import { explore } from "../../../sim/experiments/study/explore.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
@@ -41,7 +41,7 @@ bounds: [origin-load < 1/s]`);
     [1 / 2, 1 - 1 / Math.E / 2, 3.75 / 8.75, 100 / 400].map((share) => expect.closeTo(share, 1)),
   );
   expect(report.rows.filter(({ drifts }) => drifts).map(({ policy }) => policy)).toEqual(["abd (cold)"]);
-  expect(basisOf(report).join()).toContain("the miss ratio still falls");
+  expect(limitsOf(report).join()).toContain("the miss ratio still falls");
 });
 
 test("waitForOthers reduces concurrent loads of a key from three nodes to one", async () => {

@@ -4,7 +4,7 @@ import { knownNames } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { answerOf } from "../../../sim/experiments/report/study/answer.ts";
 import { withInterval } from "../../../sim/experiments/report/study/figures.ts";
-import { summaryOf } from "../../../sim/experiments/report/study/summary.ts";
+import { limitsOf, summaryOf } from "../../../sim/experiments/report/study/summary.ts";
 import { runCell } from "../../../sim/experiments/study/cell.ts";
 import { type BoundVerdict, searchCheapest } from "../../../sim/experiments/study/cheapest.ts";
 import { conductsOf } from "../../../sim/experiments/study/conduct.ts";
@@ -131,7 +131,7 @@ function reportOf(
 
 function sentences(report: StudyReport): string[] {
   const { headline, reasons, others } = answerOf(report, conductsOf(report));
-  return [headline, ...reasons, ...others, ...summaryOf(report, conductsOf(report))];
+  return [headline, ...limitsOf(report), ...reasons, ...others, ...summaryOf(report, conductsOf(report))];
 }
 
 describe("a study's conclusion", () => {
@@ -139,8 +139,16 @@ describe("a study's conclusion", () => {
     ["lost-writes = 0", NOTHING, 'quorum has no evidence for "lost-writes = 0"'],
     ["lost-writes <= 0", { value: 0, low: 0, high: 0.02 }, '"lost-writes <= 0" is met: 0%, at most 2%'],
     ["read-p99 < 20ms", { ...NOTHING, failedFrom: "low" }, 'quorum misses "read-p99 < 20ms": failed'],
-    ["read-p99 < 20ms", { ...NOTHING, low: 5, failedFrom: "value" }, "failed (none) is undecided"],
-    ["read-p99 < 20ms", { ...NOTHING, value: 6, low: 5, failedFrom: "high" }, "6ms (none) is undecided"],
+    [
+      "read-p99 < 20ms",
+      { ...NOTHING, low: 5, failedFrom: "value" },
+      "it could still be a failed request (faults: none)",
+    ],
+    [
+      "read-p99 < 20ms",
+      { ...NOTHING, value: 6, low: 5, failedFrom: "high" },
+      'quorum is undecided on "read-p99 < 20ms"',
+    ],
     // The standard deviation is 3 / 1.984 * 10 = 15.1, and (2.8 * 15.1 / 1)^2 = 1,790.
     ["read-p99 < 20ms", about(19, 3), "About 1,800 seeds would decide it."],
     // 0.99^n falls below 2.5% at n = 368.
@@ -169,7 +177,7 @@ describe("a study's conclusion", () => {
     const search = searchCheapest(study("read-p99 < 20ms"), rows, clearDifference);
     expect(search.cheapest).toBe("abd");
     expect(sentences({ ...report, rows, search }).slice(-2)).toEqual([
-      "quorum is excluded: it does not support touch, which the workload uses (none).",
+      "quorum is excluded: it does not support touch, which the workload uses (faults: none).",
       "No policy is dominated.",
     ]);
   });
@@ -199,7 +207,7 @@ seeds: 12
     expect(report.search?.cheapest).toBeNull();
     expect(sentences(report)).toContainEqual(
       expect.stringMatching(
-        /^abd misses "recovery < 60s": it fails in (\d+) of 12 runs, with no end in \1 runs?, first with seed \d+ \(all\)\.$/,
+        /^abd misses "recovery < 60s": it fails in (\d+) of 12 runs, with no end in \1 runs?, first with seed \d+\.$/,
       ),
     );
     expect(withInterval("recovery", report.rows[0]?.estimates[0] ?? NOTHING)).toMatch(
@@ -247,6 +255,6 @@ describe("dominance between policies", () => {
     const reported = sentences(report).join("\n");
     expect(reported).toContain("quorum could not finish 2 runs (none), first with seed 3: it threw.");
     expect(reported).toContain("No policy is dominated.");
-    expect(reported).toContain("quorum is excluded: it could not finish 2 runs (none).");
+    expect(reported).toContain("quorum is excluded: it could not finish 2 runs (faults: none).");
   });
 });

@@ -3,9 +3,9 @@ import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
 import { answerOf } from "../../../sim/experiments/report/study/answer.ts";
 import { studyPage } from "../../../sim/experiments/report/study/page.ts";
-import { lossText, promiseTexts } from "../../../sim/experiments/report/study/promises.ts";
+import { lossText, promiseTable } from "../../../sim/experiments/report/study/promises.ts";
 import { summaryOf } from "../../../sim/experiments/report/study/summary.ts";
-import { renderStudy } from "../../../sim/experiments/report/study/table.ts";
+import { renderStudy } from "../../../sim/experiments/report/study/screen.ts";
 import { type Conduct, conductsOf, lossesOf } from "../../../sim/experiments/study/conduct.ts";
 import type { StudyReport } from "../../../sim/experiments/study/explore.ts";
 import type { BrokenTally, StudyRow } from "../../../sim/experiments/study/study-row.ts";
@@ -85,36 +85,31 @@ const textOf = (report: StudyReport): string[] => summaryOf(report, conductsOf(r
 
 describe("the guarantees section of a study report", () => {
   test("omits implied guarantees, and states shared guarantees once", () => {
-    const { title, lines, remarks } = promiseTexts(conductsOf(REPORT));
+    const { title, rows, notes } = promiseTable(conductsOf(REPORT));
+    const kept = { text: "kept", means: "ok" };
     expect(title).toBe("Each policy's guarantees, and whether it kept them in 10 runs each");
-    expect(lines.map(({ policy, promises, verdict }) => [policy, promises, verdict])).toEqual([
+    expect(rows.map((row) => row.slice(0, 3))).toEqual([
       ["plain", "nothing", ""],
-      ["primary", "linearizable until a failover", "kept"],
-      ["quorum", "regular", "kept"],
-      ["majority", "linearizable", "kept"],
+      ["primary", "linearizable until a failover", kept],
+      ["quorum", "regular", kept],
+      ["majority", "linearizable", kept],
     ]);
-    expect(lines[0]?.others).toBe("linearizable in 9 runs");
-    expect(remarks[0]).toBe("All but plain also guarantee bounds.");
+    expect(rows[0]?.[3]).toBe("linearizable in 9 runs");
+    expect(notes[0]).toBe("All but plain also guarantee bounds.");
   });
 
   test("marks a violated guarantee as BROKEN, with a seed that shows it", () => {
     const broken = [{ invariant: "regular", isPromised: true, seedCount: 2, firstSeed: 4 }];
     const report = reportOf({ quorum: { messages: 7, promises: ["regular"], broken } }, ["calm", "lossy"]);
-    expect(promiseTexts(conductsOf(report)).lines).toEqual([
-      {
-        policy: "quorum",
-        promises: "regular",
-        verdict: "BROKEN: regular in 4 runs; see seed 4 under calm",
-        isBroken: true,
-        others: "",
-      },
+    expect(promiseTable(conductsOf(report)).rows).toEqual([
+      ["quorum", "regular", { text: "BROKEN: regular in 4 runs; see seed 4 under calm", means: "bad" }, ""],
     ]);
   });
 
   test("comes after the recommendation in the terminal, Markdown and HTML", () => {
     const page = { width: 100, style: plainStyle };
     for (const text of [
-      renderStudy(REPORT, "s.yaml", page).join("\n"),
+      renderStudy(REPORT, { file: "s.yaml", isFull: true }, page).join("\n"),
       studyMarkdown(REPORT, "s.yaml"),
       studyPage(REPORT, { studyFile: "s.yaml", pageOf: () => null }),
     ]) {
@@ -160,13 +155,12 @@ describe("the guarantees given up by choosing one policy over another", () => {
     expect(answerOf(REPORT, conductsOf(REPORT))).toEqual({
       headline: "Provisional: plain is the cheapest that meets all bounds: 3 messages.",
       reasons: [
-        "It has not been confirmed on fresh seeds.",
         "It can return stale values. It also gives up bounds.",
+        "It has not been confirmed on fresh seeds.",
       ],
       others: [
-        "primary also meets all bounds, at a cost of 5 messages. It can return stale values at a failover.",
-        "quorum also meets all bounds, at a cost of 7 messages. It can show concurrent writes in an inconsistent order.",
-        "majority also meets all bounds, at a cost of 8 messages.",
+        "primary also meets all bounds. It can return stale values at a failover.",
+        "quorum also meets all bounds. It can show concurrent writes in an inconsistent order.",
       ],
     });
     expect(sentences.slice(0, 1)).toEqual([
@@ -181,9 +175,7 @@ describe("the guarantees given up by choosing one policy over another", () => {
       a: { messages: 1, promises: ["regular"] },
       b: { messages: 2, promises: ["regular"] },
     });
-    expect(answerOf(report, conductsOf(report)).others).toEqual([
-      "b also meets all bounds, at a cost of 2 messages.",
-    ]);
+    expect(answerOf(report, conductsOf(report)).others).toEqual([]);
     expect(textOf(report)).toEqual([
       "b is dominated by a, which guarantees at least as much: worse in messages, and not significantly better in any measure, under " +
         "every condition.",
@@ -217,13 +209,6 @@ describe("conclusions agree with the paired differences in the table", () => {
   test("a significant disadvantage prevents dominance, even if the intervals overlap", () => {
     expect(dominancesOf(tradeOff)).toEqual([]);
   });
-
-  test("a study without bounds begins with the differences from the baseline", () => {
-    expect(answerOf(tradeOff, conductsOf(tradeOff))).toMatchObject({
-      headline: "Compared with a over 10 seeds:",
-      reasons: ["b is better in goodput; worse in messages."],
-    });
-  });
 });
 
 test("the table distinguishes a waived guarantee from one that the policy never gave", () => {
@@ -234,9 +219,7 @@ test("the table distinguishes a waived guarantee from one that the policy never 
     firstSeed: 4,
   }));
   const report = reportOf({ a: { messages: 1, promises: ["regular"], broken } });
-  const lines = renderStudy(report, "s.yaml", { width: 200, style: plainStyle });
-  expect(lines).toContain("  a violates regular (seed 4) in runs where the guarantee was waived");
-  expect(lines).toContain(
-    "  a violates linearizable (seed 4), which it does not guarantee under this condition",
-  );
+  const lines = renderStudy(report, { file: "s.yaml", isFull: true }, { width: 200, style: plainStyle });
+  expect(lines).toContain("  violated while waived: regular in 1 run (first: seed 4)");
+  expect(lines).toContain("  violated, not guaranteed: linearizable in 1 run (first: seed 4)");
 });

@@ -3,7 +3,7 @@ import { registry, knownNames } from "../../../sim/cli/known.ts";
 import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
 import { studyCsv, studyJson, studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
 import { studyPage } from "../../../sim/experiments/report/study/page.ts";
-import { renderStudy } from "../../../sim/experiments/report/study/table.ts";
+import { renderStudy } from "../../../sim/experiments/report/study/screen.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { dominancesOf } from "../../../sim/experiments/study/dominance.ts";
 import { explore, NothingToReportError, type StudyReport } from "../../../sim/experiments/study/explore.ts";
@@ -203,7 +203,7 @@ bounds: ["availability > 95%"]
       expect(wide.precision).toMatchObject({ isReached: true });
       const text = renderStudy(
         await explore(study({ precision: 0.0001 }), { pool: localPool(1) }),
-        "s.yaml",
+        { file: "s.yaml" },
         {
           width: 1000,
           style: plainStyle,
@@ -216,7 +216,7 @@ bounds: ["availability > 95%"]
   );
 
   test("writes text, Markdown, CSV, JSON and a self-contained HTML page", () => {
-    const lines = renderStudy(report, "s.yaml", { width: 100, style: plainStyle });
+    const lines = renderStudy(report, { file: "s.yaml" }, { width: 100, style: plainStyle });
     expect(lines.join("\n")).toContain("No policy meets all bounds.");
     expect(studyMarkdown(report, "s.yaml")).toContain("| policy | read-p50 | availability |");
     const csv = studyCsv(report).trimEnd().split("\n");
@@ -228,7 +228,7 @@ bounds: ["availability > 95%"]
     expect(page).toContain("default-src &#39;none&#39;".replaceAll("&#39;", "'"));
     expect(page).not.toMatch(/(?:src|href)="(?!#)/);
     const brokenCount = report.rows.filter(({ broken }) => broken.length > 0).length;
-    const rowCount = report.policies.length + report.rows.length + brokenCount;
+    const rowCount = 2 * report.policies.length + report.rows.length + brokenCount;
     expect(page.match(/<th scope="row">/g)).toHaveLength(rowCount);
   });
 });

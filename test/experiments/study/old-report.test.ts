@@ -13,8 +13,8 @@ test("a study report in an older format still renders, without claiming an open-
   ]) {
     expect(text).toContain("async-primary is the cheapest that meets all bounds");
     expect(text).toMatch(/It can lose acknowledged writes[^.]* at a failover/);
-    expect(text).toContain("57.5% (calm, none)");
-    expect(text).not.toContain("Open loop");
+    expect(text).toContain("57.5% (network: calm, faults: none)");
+    expect(text).not.toContain("open loop");
   }
   expect(studyCsv(report).trimEnd().split("\n")).toHaveLength(1 + 4 * 11);
 });

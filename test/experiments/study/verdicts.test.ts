@@ -62,7 +62,7 @@ const slowIn =
 
 test("a worst-case measure must meet its bound in every run", async () => {
   expect(textOf(await reportOn(GAP, slowIn(3, 11)))).toContain(
-    'quorum misses "failover-gap < 150ms": it fails in 2 of 20 runs, at worst 291ms with seed 11 (crash).',
+    'quorum misses "failover-gap < 150ms": it fails in 2 of 20 runs, at worst 291ms with seed 11 (faults: crash).',
   );
 });
 

@@ -387,7 +387,7 @@ function zonesText({ zones = {} }: Plan["cluster"]): string[] {
 
 type Network = Plan["network"];
 
-function networkText({ crossZone, links = [], ...network }: Network): string {
+export function networkText({ crossZone, links = [], ...network }: Network): string {
   return [
     linkText(network),
     ...(crossZone === undefined ? [] : [`between zones ${linkText(crossZone)}`]),

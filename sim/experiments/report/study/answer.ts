@@ -1,6 +1,7 @@
 import { failureOf } from "../../study/study-row.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { listed } from "../../../engine/check/wording.ts";
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import type {
   BoundVerdict,
   Confirmation,
@@ -11,8 +12,8 @@ import type {
 } from "../../study/cheapest.ts";
 import { type Conduct, risksOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import { SEEDS_ENOUGH, unseenOf } from "../../study/statistics.ts";
-import { baselineComparisonText, endlessTexts } from "./baseline-comparison.ts";
+import { SEEDS_ENOUGH, unseenOf, withFailures } from "../../study/statistics.ts";
+import { ONLY } from "../../study/study.ts";
 import { endlessText, measured, percent, valueText, withInterval } from "./figures.ts";
 import { riskText } from "./risks.ts";
 
@@ -25,32 +26,32 @@ export interface StudyConclusion {
 
 export function answerOf(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
   const { search, seeds } = report;
-  if (search === null) return withoutBounds(report, conducts);
-  const { cheapest, candidates, cost, ties = [] } = search;
   const risks = (policy: string): string => riskText(risksOf(report, conducts, policy));
-  const others = candidates
-    .filter(({ policy }) => policy !== cheapest)
-    .map((candidate) => {
-      const { policy, eliminatedBy, confirmation } = candidate;
-      if (confirmation?.result === "refuted")
-        return `${policy} met all bounds on seeds 1 to ${seeds}, but is not recommended. ${freshText(confirmation)}`;
-      if (eliminatedBy !== null) return eliminatedText(candidate, eliminatedBy, seeds);
-      if (candidate.cost === null)
-        return `${policy} cannot be ranked: its ${cost} has no finite value in some condition.`;
-      return `${policy} also meets all bounds, at a cost of ${measured(cost, candidate.cost)} ${cost}. ${risks(policy)}`.trimEnd();
-    });
+  if (search === null) return withoutBounds(report, risks);
+  const { cheapest, candidates, cost, ties = [] } = search;
+  const remarkOn = (candidate: JudgedCandidate): string | null => {
+    const { policy, eliminatedBy, confirmation } = candidate;
+    if (confirmation?.result === "refuted")
+      return `met all bounds on seeds 1 to ${seeds}, but is not recommended. ${freshText(report, confirmation)}`;
+    if (eliminatedBy !== null) return eliminatedText(report, candidate, eliminatedBy);
+    if (candidate.cost === null)
+      return `cannot be ranked: its ${cost} has no finite value in some condition.`;
+    return risks(policy) === "" ? null : `also meets all bounds. ${risks(policy)}`;
+  };
+  const rivals = candidates.filter(({ policy }) => policy !== cheapest);
+  const others = sentencesOf(rivals.map((each) => [each.policy, remarkOn(each)]));
   const chosen = candidates.find(({ policy }) => policy === cheapest);
-  if (chosen === undefined) return { headline: noWinnerText(search), reasons: [], others };
+  if (chosen === undefined) return { headline: noWinnerText(search, seeds), reasons: [], others };
   const cheaper = candidates
     .filter((each) => isUndecided(each) && (each.cost ?? Infinity) < (chosen.cost ?? 0))
     .map(({ policy }) => policy);
   const reasons = [
-    ...(chosen.bounds?.map(metText) ?? unseenTexts(search)),
-    confirmationText(chosen.confirmation),
     risks(chosen.policy) ||
       (candidates.length > 1 ? "It has every guarantee of the other policies in this study." : ""),
     ...ties.map((tie) => tieText(tie, chosen, search)),
     cheaper.length === 0 ? "" : `More seeds may change this answer: ${listed(cheaper)} would be cheaper.`,
+    confirmationText(report, chosen.confirmation),
+    ...(chosen.bounds ?? []).map((bound) => metText(report, bound)),
   ];
   return {
     headline: (search.isConfirmed === true ? "" : "Provisional: ") + winnerText(report, search, chosen),
@@ -59,32 +60,58 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   };
 }
 
-const NO_BOUNDS = 'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
-
-/** The conclusion of a study without bounds. It has no winner, so it says how each policy differs from the baseline. */
-function withoutBounds(report: StudyReport, conducts: readonly Conduct[]): StudyConclusion {
-  const { policies, rows, baseline, seeds } = report;
-  const others = policies.flatMap((policy) => {
+/** Names a policy that violated a guarantee, went untested or could not finish a run. Null if there is none, so the study passes. */
+export function failureText({ policies, rows, search }: StudyReport): string | null {
+  for (const policy of policies) {
     const failure = failureOf(rows, policy);
-    if (failure !== null) return [`${policy} ${failure}.`];
-    const row = rows.find((each) => each.policy === policy && each.unsupported !== undefined);
-    return row?.unsupported === undefined ? [] : [unsupportedText(policy, row.unsupported, row.condition)];
-  });
-  const comparisons = policies.flatMap((policy) => {
-    const text = policy === baseline ? null : baselineComparisonText(report, policy);
-    return text === null ? [] : [`${text} ${riskText(risksOf(report, conducts, policy))}`.trimEnd()];
-  });
-  const reasons = [...comparisons, ...endlessTexts(report)];
-  if (comparisons.length === 0) return { headline: NO_BOUNDS, reasons, others };
-  return {
-    headline: `Compared with ${baseline} over ${counted(seeds, "seed")}:`,
-    reasons,
-    others: [...others, NO_BOUNDS],
-  };
+    if (failure !== null) return `${policy} ${failure}`;
+  }
+  const unfinished = rows.find(({ failed }) => failed.count > 0);
+  if (unfinished !== undefined) return `${unfinished.policy} could not finish a run`;
+  const refuted = search?.candidates.find(({ confirmation }) => confirmation?.eliminatedBy?.bound === null);
+  return refuted === undefined ? null : `${refuted.policy} failed on the fresh seeds`;
 }
 
-function isUndecided({ eliminatedBy, bounds = [] }: JudgedCandidate): boolean {
+/** Gives policies with the same remark one sentence, such as "Each of abd and quorum misses ...". */
+function sentencesOf(remarks: readonly (readonly [policy: string, remark: string | null])[]): string[] {
+  return [...groupBy(remarks, ([, remark]) => remark)].map(
+    ([remark, own]) =>
+      `${own.length === 1 ? "" : "Each of "}${listed(own.map(([policy]) => policy))} ${remark}`,
+  );
+}
+
+const NO_BOUNDS = 'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
+
+function withoutBounds(report: StudyReport, risks: (policy: string) => string): StudyConclusion {
+  const remarkOn = (policy: string): string | null => {
+    const failure = failureOf(report.rows, policy);
+    if (failure !== null) return `${failure}.`;
+    const row = report.rows.find((each) => each.policy === policy && each.unsupported !== undefined);
+    if (row?.unsupported === undefined) return risks(policy).replace(/^It /, "") || null;
+    return unsupportedText(row.unsupported, whereText(report, row.condition));
+  };
+  const others = sentencesOf(report.policies.map((policy) => [policy, remarkOn(policy)]));
+  return { headline: NO_BOUNDS, reasons: [], others };
+}
+
+/** Names a condition by its parts, as in " (network: calm, faults: none)". Empty if the study has no named condition. */
+function whereText({ rows }: StudyReport, condition: string): string {
+  if (condition === "all") return "";
+  const name = condition.replace(/, over a year$/, "");
+  const { parts } = rows.find((row) => row.condition === name) ?? {};
+  if (parts === undefined) return ` (${condition})`;
+  const { cluster, network, faults, workload, sweep = ONLY, point = ONLY } = parts;
+  const isYear = name !== condition;
+  const texts = Object.entries({ cluster, network, faults: isYear ? ONLY : faults, workload, [sweep]: point })
+    .filter(([, entry]) => entry !== ONLY)
+    .map(([axis, entry]) => `${axis}: ${entry}`);
+  return ` (${[...texts, ...(isYear ? ["over a year"] : [])].join(", ")})`;
+}
+
+/** Whether a candidate has missed no bound, and only needs more seeds. */
+export function isUndecided({ eliminatedBy, confirmation, bounds = [] }: JudgedCandidate): boolean {
   return (
+    confirmation?.result !== "refuted" &&
     eliminatedBy?.isCertain === false &&
     bounds.every(
       ({ verdict, estimate }) =>
@@ -93,11 +120,14 @@ function isUndecided({ eliminatedBy, bounds = [] }: JudgedCandidate): boolean {
   );
 }
 
-function noWinnerText({ candidates, cost }: BoundVerdict): string {
+function noWinnerText({ candidates, cost }: BoundVerdict, seeds: number): string {
   if (candidates.some(({ eliminatedBy }) => eliminatedBy === null))
     return `No policy can be recommended by ${cost}.`;
-  const isOpen = candidates.some(({ eliminatedBy }) => eliminatedBy?.isCertain === false);
-  return isOpen ? "No policy meets all bounds. Some verdicts are still open." : "No policy meets all bounds.";
+  const open = candidates.filter(({ eliminatedBy }) => eliminatedBy?.isCertain === false);
+  if (open.length === 0) return "No policy meets all bounds.";
+  const why = open.every(isUndecided) ? `${counted(seeds, "seed")} are too few to` : "these runs do not";
+  const names = open.length > 5 ? `${open.length} policies` : listed(open.map(({ policy }) => policy));
+  return `Undecided: ${names} may meet all bounds, but ${why} show it.`;
 }
 
 function winnerText(
@@ -122,7 +152,7 @@ function tieText(
   return `${isSame ? `${policy} costs exactly the same` : `More seeds are unlikely to separate it from ${policy}`}: choose by another measure.`;
 }
 
-function confirmationText(confirmation: Confirmation | undefined): string {
+function confirmationText(report: StudyReport, confirmation: Confirmation | undefined): string {
   if (confirmation === undefined) return "It has not been confirmed on fresh seeds.";
   const advice = {
     confirmed: "",
@@ -130,65 +160,62 @@ function confirmationText(confirmation: Confirmation | undefined): string {
     undecided: " Raise confirmSeeds to confirm it.",
     "too-few-seeds": ` So few seeds can overlook rare events: set confirmSeeds to ${SEEDS_ENOUGH} or more.`,
   };
-  return freshText(confirmation) + advice[confirmation.result];
+  return freshText(report, confirmation) + advice[confirmation.result];
 }
 
-function freshText({ firstSeed, lastSeed, bounds, eliminatedBy }: Confirmation): string {
+function freshText(report: StudyReport, { firstSeed, lastSeed, bounds, eliminatedBy }: Confirmation): string {
   const verdict =
     eliminatedBy === null
       ? "it meets all bounds again."
-      : eliminatedText({ policy: "it", bounds }, eliminatedBy, lastSeed - firstSeed + 1);
+      : `it ${eliminatedText({ ...report, seeds: lastSeed - firstSeed + 1 }, { bounds }, eliminatedBy)}`;
   return `On the fresh seeds ${firstSeed} to ${lastSeed}, ${verdict}`;
 }
 
-function metText({ bound, measure, condition, estimate }: JudgedBound): string {
-  if (estimate.perRun === undefined)
-    return `"${bound}" is met: ${withInterval(measure, estimate)} (${condition}).`;
+function metText(report: StudyReport, { bound, measure, condition, estimate }: JudgedBound): string {
+  const where = whereText(report, condition);
+  if (estimate.perRun === undefined) return `"${bound}" is met: ${withInterval(measure, estimate)}${where}.`;
   const { runCount, worst } = estimate.perRun;
-  return `"${bound}" is met: at worst ${measured(measure, worst.value)} (${condition}). It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
+  return `"${bound}" is met: at worst ${measured(measure, worst.value)}${where}. It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
 }
 
-/** Describes the bounds that were met, for reports in the older format, which stores no verdict for each bound. */
-function unseenTexts({ unseen }: BoundVerdict): string[] {
-  return unseen.map(
-    ({ bound, measure, atMost }) => `"${bound}" is met: none seen, at most ${measured(measure, atMost)}.`,
-  );
+function unsupportedText(operations: readonly string[], where: string): string {
+  return `is excluded: it does not support ${listed(operations)}, which the workload uses${where}.`;
 }
 
-function unsupportedText(policy: string, operations: readonly string[], condition: string): string {
-  return `${policy} is excluded: it does not support ${listed(operations)}, which the workload uses (${condition}).`;
-}
-
+/** Says why a candidate is not recommended, in a phrase that follows its name. */
 function eliminatedText(
-  { policy, bounds = [] }: Pick<JudgedCandidate, "policy" | "bounds">,
+  report: StudyReport,
+  { bounds = [] }: Pick<JudgedCandidate, "bounds">,
   { bound, condition, value, endlessCount, unsupported, failure, isCertain }: Elimination,
-  seeds: number,
 ): string {
-  if (unsupported !== undefined) return unsupportedText(policy, unsupported, condition);
-  if (failure !== undefined) return `${policy} is excluded: it ${failure}.`;
-  if (bound === null)
-    return `${policy} is excluded: it could not finish ${counted(value ?? 0, "run")} (${condition}).`;
+  const where = whereText(report, condition);
+  if (unsupported !== undefined) return unsupportedText(unsupported, where);
+  if (failure !== undefined) return `is excluded: it ${failure}.`;
+  if (bound === null) return `is excluded: it could not finish ${counted(value ?? 0, "run")}${where}.`;
   const { verdict, estimate, seedsNeeded = null } = bounds.find((each) => each.bound === bound) ?? {};
   if (verdict === "no-evidence")
-    return `${policy} has no evidence for "${bound}": its runs gave nothing to measure (${condition}).`;
+    return `has no evidence for "${bound}": its runs gave nothing to measure${where}.`;
   const name = bound.split(/\s|[<>=]/)[0] ?? "";
   if (verdict === "undecided" && estimate?.shortRun !== undefined)
-    return `${policy} may miss "${bound}" (${condition}), because ${estimate.shortRun.reason}.`;
+    return `is undecided on "${bound}"${where}, because ${estimate.shortRun.reason}.`;
   if (estimate?.perRun !== undefined) {
     const { runCount, worst, failedCounts } = estimate.perRun;
     const worstText =
       endlessCount === undefined
         ? `at worst ${measured(name, worst.value)} with`
         : `with ${endlessText({ endlessCount })}, first with`;
-    return `${policy} misses "${bound}": it fails in ${failedCounts[bound]} of ${counted(runCount, "run")}, ${worstText} seed ${worst.seed} (${condition}).`;
+    return `misses "${bound}": it fails in ${failedCounts[bound]} of ${counted(runCount, "run")}, ${worstText} seed ${worst.seed}${where}.`;
   }
   const figure = estimate === undefined ? measured(name, value) : valueText(name, estimate);
-  const found = `${endlessCount === undefined ? figure : endlessText({ endlessCount })} (${condition})`;
-  if (isCertain) return `${policy} misses "${bound}": ${found}.`;
-  const why =
-    estimate?.isOpen === true
-      ? `${counted(seeds, "seed")} gave too few samples`
-      : `its interval from ${counted(seeds, "seed")} crosses the bound`;
+  if (isCertain || verdict !== "undecided" || estimate === undefined)
+    return `${isCertain ? "misses" : "may miss"} "${bound}": ${endlessCount === undefined ? figure : endlessText({ endlessCount })}${where}.`;
+  const { low, high, isOpen } = withFailures(estimate);
+  const [word, end] = bound.includes(">") ? ["low", low] : ["high", high];
+  const doubt =
+    end === Infinity
+      ? "it could still be a failed request"
+      : `it could still be as ${word} as ${measured(name, end)}`;
+  const why = isOpen === true ? "there are too few samples" : doubt;
   const advice = seedsNeeded === null ? "" : ` About ${count(seedsNeeded)} seeds would decide it.`;
-  return `${policy} may miss "${bound}": ${found} is undecided, because ${why}.${advice}`;
+  return `is undecided on "${bound}": with ${counted(report.seeds, "seed")}, ${why}${where}.${advice}`;
 }

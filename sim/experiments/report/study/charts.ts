@@ -3,7 +3,7 @@ import { LATENCY_QUANTILES } from "../../study/tabulate.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import type { StudyRow } from "../../study/study-row.ts";
 import { type Chart, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
-import { timePlotsOf } from "./plots.ts";
+import { hasData, timePlotsOf } from "./plots.ts";
 import { percent } from "./figures.ts";
 
 export function chartsOf(report: StudyReport, condition: string): string {
@@ -16,7 +16,7 @@ export function chartsOf(report: StudyReport, condition: string): string {
     shareDuringRun("Answered operations during the run", rows, "called", "answered", "answered operations"),
     shareDuringRun("Stale hits during the run", rows, "found", "foundStale", "stale hits"),
   ]
-    .filter(({ lines }) => lines.some(({ points }) => points.some((point) => point !== null)))
+    .filter(hasData)
     .map(chartFigure)
     .join("\n");
 }

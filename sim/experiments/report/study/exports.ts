@@ -1,18 +1,16 @@
 import { conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import type { StudyRow } from "../../study/study-row.ts";
-import { differenceWithInterval, withInterval } from "./figures.ts";
-import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
-import { OUTSIDE, promiseTexts } from "./promises.ts";
+import { conditionTable, legend } from "./condition-table.ts";
+import { cellText, filledColumns, type NotedTable } from "./noted-table.ts";
+import { promiseTable } from "./promises.ts";
 import { safeLoadTables } from "./safe-loads.ts";
 import { yearlyTables } from "./yearly-tables.ts";
 import { linkedTimePlotsOf, type Plot, plotsOf } from "./plots.ts";
 import { seriesOf, tablesOf } from "./series.ts";
 import { withFailures } from "../../study/statistics.ts";
-import { answerOf } from "./answer.ts";
-import { basisOf, summaryOf } from "./summary.ts";
-import { legend } from "./table.ts";
-import { brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
+import { reviewOf } from "./review.ts";
+import { summaryOf } from "./summary.ts";
+import { violationTable } from "./violations.ts";
 
 /**
  * A study as Markdown: tables that a pull request or a wiki shows as they are.
@@ -20,110 +18,52 @@ import { brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
  * @param studyFile the study's file, as commands name it
  */
 export function studyMarkdown(report: StudyReport, studyFile: string): string {
-  const cell = (text: string): string => text.replaceAll("|", "\\|").replaceAll("\n", " ");
-  const line = (cells: readonly string[]): string => `| ${cells.map(cell).join(" | ")} |`;
-  const table = (titles: readonly string[], cells: readonly string[][]): string[] => {
-    const { columns, rows } = withoutEmptyColumns(titles, cells);
-    const aligns = columns.map((name) => (report.measures.includes(name) ? "---:" : "---"));
-    return [columns, aligns, ...rows].map(line);
-  };
   const image = ({ yLabel, file }: Plot): string[] => [`![${yLabel}](${report.name}-plots/${file})`, ""];
-  const tables = report.conditions.flatMap((condition) => [
-    `## ${condition === "all" ? "Results" : condition}`,
-    "",
-    ...table(
-      ["policy", ...measuresUnder(report, condition).map(({ name }) => name), "broken promises"],
-      report.rows.filter((row) => row.condition === condition).map((row) => markdownCells(report, row)),
-    ),
-    "",
-    ...linkedTimePlotsOf(report, condition).flatMap(image),
-  ]);
-  const plotted = seriesOf(report).flatMap((series) => [
-    `## ${series.name}`,
-    "",
-    ...plotsOf(series).flatMap(image),
-    ...tablesOf(series).flatMap(({ title, head, rows }) => [
-      `${title}:`,
-      "",
-      ...[head, head.map((_, index) => (index === 0 ? "---" : "---:")), ...rows].map(line),
-      "",
-    ]),
-  ]);
-  const conducts = conductsOf(report);
-  const { title, lines, remarks } = promiseTexts(conducts);
-  const promiseTable = table(
-    ["policy", "promises", "verdict", OUTSIDE],
-    lines.map(({ policy, promises, verdict, isBroken, others }) => [
-      policy,
-      promises,
-      isBroken ? `**${verdict}**` : verdict,
-      others,
-    ]),
-  );
-  const broken = report.rows.flatMap((row) => {
-    const run = brokenRunOf(row);
-    if (run === null) return [];
-    const breaks = brokenTexts(row).map(({ text, isPromised }) => (isPromised ? `**${text}**` : text));
-    return [[row.policy, row.condition, breaks.join("; "), `\`${replayOf(studyFile, run)}\``]];
-  });
-  const { headline, reasons, others } = answerOf(report, conducts);
   const list = (heading: readonly string[], items: readonly string[]): string[] =>
     items.length === 0 ? [] : [...heading, ...items.map((item) => `- ${item}`), ""];
+  const conducts = conductsOf(report);
+  const review = reviewOf(report);
   return [
     `# ${report.name}`,
     "",
-    `**${headline}**`,
+    `**${review.headline}**`,
     "",
-    ...list([], [...reasons, ...others]),
-    report.story,
-    "",
-    ...list([], basisOf(report)),
-    ...[...yearlyTables(report), ...safeLoadTables(report)].flatMap((each) => [
-      `## ${each.title}`,
-      "",
-      ...table(
-        each.head,
-        each.rows.map((row) => [...row]),
-      ),
-      "",
-      each.notes.join(" "),
-      "",
-    ]),
-    `## ${title}`,
-    "",
-    ...promiseTable,
-    "",
-    remarks.join(" "),
-    "",
+    ...list([], review.reasons),
+    ...section(review.table),
+    ...list([], review.others),
+    ...list(["## Assumptions", ""], [`Question: ${report.story}`, ...review.assumptions]),
+    ...list(["## Limits", ""], review.limits),
+    ...[...yearlyTables(report), ...safeLoadTables(report), promiseTable(conducts)].flatMap(section),
     ...list(["## Conclusions", ""], summaryOf(report, conducts)),
-    ...plotted,
-    ...tables,
-    "## What breaks",
-    "",
-    ...(broken.length === 0
-      ? ["No run broke anything."]
-      : table(["policy", "under", "breaks", "see it"], broken)),
-    "",
+    ...seriesOf(report).flatMap((series) => [
+      ...tablesOf(series).flatMap(section),
+      ...plotsOf(series).flatMap(image),
+    ]),
+    ...report.conditions.flatMap((condition) => [
+      ...section(conditionTable(report, condition)),
+      ...linkedTimePlotsOf(report, condition).flatMap(image),
+    ]),
+    ...section(violationTable(report, studyFile)),
     legend(report),
     "",
   ].join("\n");
 }
 
-function markdownCells(report: StudyReport, row: StudyRow): string[] {
-  const figures = measuresUnder(report, row.condition).map(({ name, index }) => {
-    const [estimate, paired] = [row.estimates[index], row.differences[index]];
-    if (estimate === undefined || paired === undefined) return "";
-    const isBase = row.policy === report.baseline;
-    const behind = isBase || paired.value === null ? "" : ` (${differenceWithInterval(name, paired)})`;
-    return withInterval(name, estimate) + behind;
-  });
-  const broken = [
-    ...(row.failed.count > 0 ? [`${row.failed.count} not finished`] : []),
-    ...row.broken
-      .filter(({ isPromised }) => isPromised)
-      .map(({ invariant, firstSeed }) => `${invariant} (seed ${firstSeed})`),
-  ];
-  return [row.policy, ...figures, broken.join(", ")];
+function section(table: NotedTable): string[] {
+  const { head, rows } = filledColumns(table);
+  const marks = { ok: "", bad: "**", command: "`" };
+  const cells = rows.map((row) =>
+    row.map((cell) => marks[cell.means ?? "ok"] + cellText(cell) + marks[cell.means ?? "ok"]),
+  );
+  const aligns = head.map((_, index) =>
+    rows.some((row) => row[index]?.value !== undefined) ? "---:" : "---",
+  );
+  const line = (texts: readonly string[]): string =>
+    `| ${texts.map((text) => text.replaceAll("|", "\\|").replaceAll("\n", " ")).join(" | ")} |`;
+  const lines = rows.length === 0 ? [] : [head, aligns, ...cells].map(line);
+  return [`## ${table.title}`, lines.join("\n"), table.notes.join(" ")].flatMap((text) =>
+    text === "" ? [] : [text, ""],
+  );
 }
 
 /** Renders a study as CSV, with one line for each measure, policy and condition. */

@@ -21,7 +21,7 @@ function percentDigits(share: number): string {
 }
 
 /** Returns "none" for a rate whose event never occurred, "all" for one whose event always did, and otherwise null. */
-export function extremeOf(name: string, { value, low, high }: Estimate): "none" | "all" | null {
+function extremeOf(name: string, { value, low, high }: Estimate): "none" | "all" | null {
   const unit = measureByName(name)?.unit;
   if (unit !== "share" && unit !== "per thousand") return null;
   if (value === null || low === high) return null;
@@ -48,8 +48,10 @@ export function withInterval(name: string, estimate: Estimate): string {
     return text;
   const worst =
     perRun === undefined || perRun.worst.value === value ? [] : `worst ${measured(name, perRun.worst.value)}`;
-  const interval = `[${measured(name, low)}, ${isOpen === true ? "or more" : measured(name, high)}]`;
-  return [`${text} ${interval}`, worst, modelText(name, estimate) ?? []].flat().join(", ");
+  const range = low === value && high === value ? "" : ` [${measured(name, low)}, ${measured(name, high)}]`;
+  return [text + (isOpen === true ? " (too few samples)" : range), worst, modelText(name, estimate) ?? []]
+    .flat()
+    .join(", ");
 }
 
 /** Describes the CPU cost model behind a throughput figure. Returns null for other measures. */

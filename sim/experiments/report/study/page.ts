@@ -1,23 +1,20 @@
 import { measureByName } from "../../../engine/check/measures/index.ts";
 import { type Conduct, conductsOf } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import type { StudyRow } from "../../study/study-row.ts";
 import { escapeHtml, htmlDocument } from "../../../campaign/report/html/document.ts";
 import { type HtmlCell, type HtmlColumn, htmlTable, nameHtml } from "../../../campaign/report/html/table.ts";
-import { withFailures } from "../../study/statistics.ts";
 import { chartsOf } from "./charts.ts";
 import { CHARTS_PAGE_STYLE, chartFigure } from "../../../campaign/report/html/charts/draw-chart.ts";
 import { safeLoadTables } from "./safe-loads.ts";
 import { yearlyTables } from "./yearly-tables.ts";
 import { plotsOf } from "./plots.ts";
-import { type NotedTable, type Series, seriesOf, tablesOf } from "./series.ts";
-import { differenceWithInterval, withInterval } from "./figures.ts";
-import { measuresUnder, withoutEmptyColumns } from "./filled-columns.ts";
-import { OUTSIDE, promiseTexts, shortPromise } from "./promises.ts";
-import { type StudyConclusion, answerOf } from "./answer.ts";
-import { basisOf, summaryOf } from "./summary.ts";
-import { legend } from "./table.ts";
-import { type BrokenRun, brokenRunOf, brokenTexts, replayOf } from "./violations.ts";
+import { type Series, seriesOf, tablesOf } from "./series.ts";
+import { conditionTable, legend } from "./condition-table.ts";
+import { filledColumns, type NotedTable } from "./noted-table.ts";
+import { promiseTable, shortPromise } from "./promises.ts";
+import { type Review, reviewOf } from "./review.ts";
+import { summaryOf } from "./summary.ts";
+import { type BrokenRun, violationTable } from "./violations.ts";
 
 export interface ShownRuns {
   readonly studyFile: string;
@@ -40,20 +37,20 @@ export function studyPage(report: StudyReport, shown: ShownRuns): string {
     style: STYLE,
     data: dataOf(report, conducts),
     main: `<p>${escapeHtml(report.story)}</p>
-${answerSection(answerOf(report, conducts), basisOf(report))}
-${[...yearlyTables(report), ...safeLoadTables(report)].map(notedSection).join("")}${promisesSection(conducts)}
+${reviewSections(reviewOf(report))}
+${[...yearlyTables(report), ...safeLoadTables(report)].map((table) => notedSection(table)).join("")}${notedSection(promiseTable(conducts), ' id="promises"')}
 ${seriesOf(report).map(seriesSection).join("\n")}${conclusions === "" ? "" : `<section class="card"><h2>Conclusions</h2>${conclusions}</section>`}
 ${frontSection(report)}
 ${report.conditions.map((condition) => conditionSection(report, condition)).join("\n")}
-${brokenSection(report, shown)}
+${notedSection(violationTable(report, shown.studyFile, shown.pageOf), ' id="broken"')}
 <p class="quiet">${escapeHtml(legend(report))}</p>`,
   });
 }
 
-function answerSection({ headline, reasons, others }: StudyConclusion, basis: readonly string[]): string {
+function reviewSections({ headline, reasons, table, others, assumptions, limits }: Review): string {
   return `<section class="card" id="answer"><h2>${escapeHtml(headline)}</h2>${listHtml(reasons)}
-${reasons.length > 0 && others.length > 0 ? "<h3>Other policies</h3>" : ""}${listHtml(others)}
-<p class="quiet">${escapeHtml(basis.join(" "))}</p></section>`;
+<h3>${table.title}</h3>${tableHtml(table)}${listHtml(others)}</section>
+<section class="card" id="assumptions"><h2>Assumptions</h2>${listHtml(assumptions)}<h3>Limits</h3>${listHtml(limits)}</section>`;
 }
 
 function listHtml(sentences: readonly string[]): string {
@@ -62,127 +59,51 @@ function listHtml(sentences: readonly string[]): string {
 }
 
 function seriesSection(series: Series): string {
-  const tables = tablesOf(series).map(({ title, head, rows }) => {
-    const columns = head.map((text, index): HtmlColumn => ({
-      title: text,
-      kind: index === 0 ? "text" : "fact",
-    }));
-    const cells = rows.map((row) => row.map(escapeHtml));
-    return `<h3>${escapeHtml(title)}</h3>${htmlTable({ label: `${series.name}: ${title}`, columns, rows: cells })}`;
-  });
+  const tables = tablesOf(series).map((table) => `<h3>${escapeHtml(table.title)}</h3>${tableHtml(table)}`);
   return `<section class="card series"><h2>${escapeHtml(series.name)}</h2>
 <div class="charts">${plotsOf(series).map(chartFigure).join("\n")}</div>
 <details><summary>Figures</summary>${tables.join("\n")}</details></section>`;
 }
 
-function notedSection({ title, head, rows, notes }: NotedTable): string {
-  const columns = head.map((text): HtmlColumn => ({ title: text, kind: "text" }));
-  const table = htmlTable({ label: title, columns, rows: rows.map((row) => row.map(escapeHtml)) });
-  return `<section class="card"><h2>${escapeHtml(title)}</h2>${table}<p class="quiet">${escapeHtml(notes.join(" "))}</p></section>`;
+function notedSection(table: NotedTable, attributes = ""): string {
+  return `<section class="card"${attributes}><h2>${escapeHtml(table.title)}</h2>${tableHtml(table)}</section>`;
 }
 
-function frontSection({ measures, conditions }: StudyReport): string {
+function tableHtml(table: NotedTable, isSortable = false): string {
+  const { head, rows } = filledColumns(table);
+  const columns = head.map((title): HtmlColumn => {
+    const summary = measureByName(title)?.summary;
+    return summary === undefined ? { title, kind: "text" } : { title, kind: "fact", summary };
+  });
+  const cells = rows.map((row) =>
+    row.map(({ text, means, details = [], value = null, href }): HtmlCell => {
+      if (means === "command") return { html: `<code>${escapeHtml(text)}</code>` };
+      if (href !== undefined)
+        return { html: `<a href="${escapeHtml(encodeURI(href))}">${escapeHtml(text)}</a>` };
+      const html =
+        nameHtml(text) + details.map((each) => ` <span class="quiet">${escapeHtml(each)}</span>`).join("");
+      return { html, ...(means && { means }), ...((value !== null || text === "-") && { value }) };
+    }),
+  );
+  const note = escapeHtml(table.notes.join(" ")).replaceAll(/`([^`]*)`/g, "<code>$1</code>");
+  const html = rows.length === 0 ? "" : htmlTable({ label: table.title, columns, rows: cells, isSortable });
+  return html + (note && `<p class="quiet">${note}</p>`);
+}
+
+function frontSection({ measures, conditions, policies }: StudyReport): string {
+  const hidden = policies.length < 2 || measures.length < 2 ? " hidden" : "";
   const choice = (id: string, title: string, names: readonly string[]): string =>
     `<label>${title} <select id="${id}">${names.map((name) => `<option>${escapeHtml(name)}</option>`).join("")}</select></label>`;
-  return `<section class="card" aria-labelledby="front-title"><div class="bar"><h2 id="front-title">Trade-offs</h2>
+  return `<section class="card" aria-labelledby="front-title"${hidden}><div class="bar"><h2 id="front-title">Trade-offs</h2>
 <div class="tools">${choice("across", "Across", measures)} ${choice("up", "Up", measures)} ${choice("under", "Under", conditions)}</div></div>
 <div id="front"></div><p class="quiet" id="front-text" role="status"></p></section>`;
 }
 
-function promisesSection(conducts: readonly Conduct[]): string {
-  const { title, lines, remarks } = promiseTexts(conducts);
-  const table = htmlTable({
-    label: title,
-    ...withoutEmptyColumns(
-      ["policy", "promises", "verdict", OUTSIDE].map((name): HtmlColumn => ({ title: name, kind: "text" })),
-      lines.map(({ policy, promises, verdict, isBroken, others }): (HtmlCell | string)[] => [
-        nameHtml(policy),
-        escapeHtml(promises),
-        { html: escapeHtml(verdict), means: isBroken ? "bad" : "ok" },
-        escapeHtml(others),
-      ]),
-    ),
-  });
-  return `<section class="card" id="promises"><h2>${escapeHtml(title)}</h2>
-${table}
-${remarks.map((remark) => `<p class="quiet">${withCode(escapeHtml(remark))}</p>`).join("")}</section>`;
-}
-
-function withCode(html: string): string {
-  return html.replaceAll(/`([^`]*)`/g, "<code>$1</code>");
-}
-
 function conditionSection(report: StudyReport, condition: string): string {
-  const rows = report.rows.filter((row) => row.condition === condition);
-  const measures = measuresUnder(report, condition).map(({ name }): HtmlColumn => {
-    return { title: name, kind: "fact", summary: measureByName(name)?.summary ?? "" };
-  });
-  const table = htmlTable({
-    label: `Figures, ${condition}`,
-    ...withoutEmptyColumns<HtmlColumn, HtmlCell>(
-      [{ title: "policy", kind: "text" }, ...measures, { title: "broken", kind: "text" }],
-      rows.map((row) => tableRow(report, row)),
-    ),
-    isSortable: true,
-  });
-  return `<section class="card"><h2>${escapeHtml(condition === "all" ? "Results" : condition)}</h2>
-${table}
-<details class="curves"${report.sweeps === undefined ? " open" : ""}><summary>Curves</summary><div class="charts">${chartsOf(report, condition)}</div></details></section>`;
-}
-
-function tableRow(report: StudyReport, row: StudyRow): HtmlCell[] {
-  const cells = measuresUnder(report, row.condition).map(({ name, index }): HtmlCell => {
-    const [estimate, paired] = [row.estimates[index], row.differences[index]];
-    if (estimate === undefined || paired === undefined) return { html: "" };
-    const isBase = row.policy === report.baseline;
-    // Split the value from its interval, so that value, interval and difference can be stacked in a narrow cell.
-    const [, value = "", reach = ""] = /^(no end|\S*) ?(.*)$/.exec(withInterval(name, estimate)) ?? [];
-    const behind = isBase || paired.value === null ? "" : differenceWithInterval(name, paired);
-    const parts = [reach, behind].filter((part) => part !== "");
-    const quiet = parts.map((part) => ` <span class="quiet">${escapeHtml(part)}</span>`);
-    return {
-      html: escapeHtml(value) + quiet.join(""),
-      value:
-        estimate.endlessCount !== undefined || withFailures(estimate).value === Infinity
-          ? Number.MAX_SAFE_INTEGER
-          : estimate.value,
-    };
-  });
-  const broken = brokenTexts(row).map(({ text, isPromised }) =>
-    isPromised
-      ? `<strong>${escapeHtml(text)}</strong>`
-      : '<a href="#broken">invariants that were not guaranteed</a>',
-  );
-  return [{ html: nameHtml(row.policy) }, ...cells, { html: broken.join("<br>") }];
-}
-
-/** Renders each policy's violations by condition, each with its replay command and, if there is one, a link to the run's page. */
-function brokenSection(report: StudyReport, { studyFile, pageOf }: ShownRuns): string {
-  const rows = report.policies.flatMap((policy) =>
-    report.rows
-      .filter((row) => row.policy === policy)
-      .flatMap((row) => {
-        const run = brokenRunOf(row);
-        if (run === null) return [];
-        const page = pageOf(run);
-        const look =
-          page === null
-            ? ""
-            : `<a href="${escapeHtml(encodeURI(page))}">${escapeHtml(`The run of seed ${run.seed}`)}</a><br>`;
-        const broken = brokenTexts(row).map(({ text, isPromised }) =>
-          isPromised ? `<strong>${escapeHtml(text)}</strong>` : escapeHtml(text),
-        );
-        const command = `<code>${escapeHtml(replayOf(studyFile, run))}</code>`;
-        return [[nameHtml(policy), escapeHtml(row.condition), broken.join("<br>"), look + command]];
-      }),
-  );
-  const table = htmlTable({
-    label: "What breaks",
-    columns: ["policy", "under", "breaks", "see it"].map((title) => ({ title, kind: "text" })),
-    rows,
-  });
-  const nothing = `<p>No run broke anything.</p>`;
-  return `<section class="card" id="broken"><h2>What breaks</h2>${rows.length === 0 ? nothing : table}</section>`;
+  const table = conditionTable(report, condition);
+  const charts = chartsOf(report, condition);
+  return `<section class="card"><h2>${escapeHtml(table.title)}</h2>${tableHtml(table, true)}
+${charts && `<details class="curves"${report.sweeps === undefined ? " open" : ""}><summary>Curves</summary><div class="charts">${charts}</div></details>`}</section>`;
 }
 
 function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): unknown {
@@ -200,8 +121,8 @@ function dataOf({ measures, rows }: StudyReport, conducts: readonly Conduct[]): 
 }
 
 const STYLE = `
-#answer{border-left:4px solid var(--accent)}#answer h2{font-size:19px;overflow-wrap:anywhere}#answer h3,#answer p{margin-top:14px}
-.summary{margin-top:10px;padding-left:20px;display:grid;gap:4px}
+#answer{border-left:4px solid var(--accent)}#answer h2{font-size:19px;overflow-wrap:anywhere}#answer h3,#answer p,#assumptions h3{margin-top:14px}
+.summary{margin-top:10px;padding-left:20px;overflow-wrap:anywhere;display:grid;gap:4px}
 @media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
 section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}
 ${CHARTS_PAGE_STYLE}

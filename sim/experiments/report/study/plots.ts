@@ -14,7 +14,12 @@ export interface Plot extends Chart {
 const FILLED = 0.8;
 
 export function plotsOf(series: Series): Plot[] {
-  return series.plots.map(({ x, y }) => plotOf(series, y, x));
+  return series.plots.map(({ x, y }) => plotOf(series, y, x)).filter(hasData);
+}
+
+/** Whether a chart shows anything. One whose points all lie on the x axis does not. */
+export function hasData({ lines }: Chart): boolean {
+  return lines.some(({ points }) => points.some((point) => point !== null && point[1] > 0));
 }
 
 /** The plots over time of one condition. Older reports have none. */
@@ -22,10 +27,12 @@ export function timePlotsOf({ rows }: StudyReport, condition: string): Plot[] {
   const timelines = rows
     .filter((row) => row.condition === condition)
     .flatMap(({ policy, timeline }) => (timeline === undefined ? [] : { name: policy, timeline }));
-  return timeCharts(timelines).map((chart) => ({
-    ...chart,
-    file: fileName([condition, chart.id, "over-time"]),
-  }));
+  return timeCharts(timelines)
+    .filter(hasData)
+    .map((chart) => ({
+      ...chart,
+      file: fileName([condition, chart.id, "over-time"]),
+    }));
 }
 
 /** The plots over time that the Markdown report links to. A study with sweeps has too many, so only its HTML page shows them. */

@@ -3,33 +3,16 @@ import { groupBy } from "../../../engine/kernel/collections.ts";
 import type { Broken, Commitment, Conduct, Loss } from "../../study/conduct.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { eventsText } from "./risks.ts";
+import type { NotedTable, TableCell } from "./noted-table.ts";
 
 /** The heading for violations of invariants that the policy did not guarantee in that run. */
 export const OUTSIDE = "violated where not guaranteed";
 
-/** The texts of a study's guarantee section: what each policy guarantees, whether it kept that, and what else it violated. */
-export interface PromiseTexts {
-  readonly title: string;
-  readonly lines: readonly PromiseLine[];
-  /** Footnotes on the guarantees that all policies share, and on the meaning of the names. */
-  readonly remarks: readonly string[];
-}
-
-export interface PromiseLine {
-  readonly policy: string;
-  /** The policy's guarantees, without the shared ones that `remarks` lists. Empty if it has no others. */
-  readonly promises: string;
-  /**
-   * Says whether the policy kept its guarantees. Empty if it has no guarantees, and violated none of the invariants that every
-   * policy must satisfy.
-   */
-  readonly verdict: string;
-  readonly isBroken: boolean;
-  /** The invariants that the policy violated without guaranteeing them. Empty if there are none. */
-  readonly others: string;
-}
-
-export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
+/**
+ * A row for each policy: its guarantees, whether it kept them, and what else it violated. The notes list the guarantees that all
+ * policies share.
+ */
+export function promiseTable(conducts: readonly Conduct[]): NotedTable {
   const makers = conducts.filter(({ commitments }) => commitments.length > 0);
   const isShared = (commitment: Commitment): boolean =>
     makers.length > 1 && makers.every((each) => each.commitments.some((own) => isSame(own, commitment)));
@@ -42,17 +25,16 @@ export function promiseTexts(conducts: readonly Conduct[]): PromiseTexts {
     title:
       "Each policy's guarantees, and whether it kept them" +
       (runCounts.length === 1 ? ` in ${counted(runCounts[0] ?? 0, "run")} each` : ""),
-    lines: conducts.map((conduct) => ({
-      policy: conduct.policy,
-      promises:
-        conduct.commitments.length === 0
-          ? "nothing"
-          : promisesText(conduct.commitments.filter((commitment) => !isShared(commitment))),
-      verdict: verdictText(conduct),
-      isBroken: conduct.breaches.length > 0,
-      others: brokenText(conduct.others),
-    })),
-    remarks: [
+    head: ["policy", "promises", "verdict", OUTSIDE],
+    rows: conducts.map((conduct) => [
+      conduct.policy,
+      conduct.commitments.length === 0
+        ? "nothing"
+        : promisesText(conduct.commitments.filter((each) => !isShared(each))),
+      verdictCell(conduct),
+      brokenText(conduct.others),
+    ]),
+    notes: [
       ...(shared.length === 0 ? [] : [`${who}${hasOwn ? " also" : ""} guarantee ${promisesText(shared)}.`]),
       ...(conducts.every((conduct) => conduct.others.length === 0)
         ? []
@@ -68,11 +50,11 @@ function isSame(a: Commitment, b: Commitment): boolean {
   return a.invariant === b.invariant && limitsOf(a) === limitsOf(b);
 }
 
-function verdictText({ commitments, breaches }: Conduct): string {
+function verdictCell({ commitments, breaches }: Conduct): TableCell {
   const [first] = breaches;
-  if (first === undefined) return commitments.length === 0 ? "" : "kept";
+  if (first === undefined) return commitments.length === 0 ? "" : { text: "kept", means: "ok" };
   const { seed, condition } = first.first;
-  return `BROKEN: ${brokenText(breaches)}; see seed ${seed} under ${condition}`;
+  return { text: `BROKEN: ${brokenText(breaches)}; see seed ${seed} under ${condition}`, means: "bad" };
 }
 
 /** Lists violations with their counts, for example as "linearizable in 12 runs, regular in 3". */

@@ -4,7 +4,7 @@ import type { RateLimit } from "../../study/safe-load.ts";
 import { SEEDS_ENOUGH } from "../../study/statistics.ts";
 import { counted } from "../../../campaign/report/text/units.ts";
 import { percent } from "./figures.ts";
-import type { NotedTable } from "./series.ts";
+import type { NotedTable } from "./noted-table.ts";
 
 export function safeLoadTables({ safeLoad: options, conditions, rows }: StudyReport): NotedTable[] {
   if (options === undefined) return [];

@@ -8,6 +8,7 @@ import { type Estimate, NO_ESTIMATE } from "../../study/statistics.ts";
 import { conditionName } from "../../study/study.ts";
 import { measuresOf, type Sweep } from "../../study/sweep.ts";
 import { measured, modelText, valueText } from "./figures.ts";
+import type { NotedTable } from "./noted-table.ts";
 
 export interface Series extends Sweep {
   readonly policies: readonly string[];
@@ -56,21 +57,12 @@ function byRegion({ rows, policies }: StudyReport, condition: string): Series[] 
   return [{ name: `${condition}, by region`, label: "region of the client", plots, policies, points, at }];
 }
 
-export interface SeriesTable {
-  readonly title: string;
-  readonly head: readonly string[];
-  readonly rows: readonly (readonly string[])[];
-}
-
-export interface NotedTable extends SeriesTable {
-  readonly notes: readonly string[];
-}
-
-export function tablesOf(series: Series): SeriesTable[] {
+export function tablesOf(series: Series): NotedTable[] {
   const { label, policies, points, at } = series;
   return measuresOf(series).map((measure) => ({
-    title: `${measure} by ${label}${modelsText(series, measure)}`,
+    title: `${series.name}: ${measure} by ${label}${modelsText(series, measure)}`,
     head: ["policy", ...points],
+    notes: [],
     rows: policies.map((policy) => [
       policy,
       ...points.map((point) => cellText(measure, at(measure, policy, point))),

@@ -1,6 +1,5 @@
 import type { Conduct } from "../../study/conduct.ts";
 import type { StudyReport } from "../../study/explore.ts";
-import type { ArrivalKind } from "../../study/arrivals.ts";
 import {
   hasMissedAllFaults,
   missedFaultsText,
@@ -14,37 +13,19 @@ import { dominatedTexts } from "./dominated.ts";
 import { percent } from "./figures.ts";
 import { saturationTexts, seriesOf } from "./series.ts";
 
-/** Describes how the figures were measured, and how reliable they are. Reports show this right below the conclusion. */
-export function basisOf(report: StudyReport): string[] {
+/** Says what the study leaves out, and how reliable its figures are. */
+export function limitsOf(report: StudyReport): string[] {
+  const hasFaults = report.rows.some(({ curves }) => curves.faulty.some((runCount) => runCount > 0));
   return [
     ...interruptedText(report),
-    ...arrivalTexts(report),
-    ...faultTexts(report),
+    ...unfinished(report),
+    `Not modelled: ${hasFaults ? "faults other than those listed" : "faults during a run"}, and other programs on the same machines.`,
+    ...fewSeeds(report),
     ...driftTexts(report),
     ...samplingTexts(report),
-    ...fewSeeds(report),
+    ...faultTexts(report),
+    ...precisionText(report),
   ];
-}
-
-const FROM_DUE_TIME = "latency and deadlines count from the time when an operation was due";
-const ARRIVALS: Readonly<Record<ArrivalKind, readonly [name: string, meaning: string]>> = {
-  poisson: ["Open loop with Poisson arrivals", FROM_DUE_TIME],
-  even: ["Open loop with evenly spaced arrivals", FROM_DUE_TIME],
-  scheduled: ["Open loop", FROM_DUE_TIME],
-  "closed-loop": ["Closed loop", "each client waits for its response, so a slow policy gets less load"],
-};
-
-function arrivalTexts({ rows }: StudyReport): string[] {
-  return [...groupBy(rows, ({ arrivals }) => arrivals ?? null)].map(([arrivals, own]) => {
-    const [name, meaning] = ARRIVALS[arrivals];
-    const mixed = new Set(rows.filter((row) => row.arrivals !== arrivals).map(({ parts }) => parts.sweep));
-    const places = new Set(
-      own.map(({ parts: { sweep }, condition }) =>
-        sweep === undefined || mixed.has(sweep) ? condition : sweep,
-      ),
-    );
-    return `${name}${own.length === rows.length ? "" : ` (${[...places].join("; ")})`}: ${meaning}.`;
-  });
 }
 
 function driftTexts({ rows }: StudyReport): string[] {
@@ -53,10 +34,10 @@ function driftTexts({ rows }: StudyReport): string[] {
   const changes = first.drifts
     .map(({ quantity, direction }) => `${quantity} still ${direction}`)
     .join(" and ");
-  const more = others.length === 0 ? "" : ` Measures also drift in ${counted(others.length, "other row")}.`;
+  const who = others.length === 0 ? "" : ` and ${counted(others.length, "other result")}`;
   return [
-    `Warning: ${first.policy} (${first.condition}) is not in a steady state: ${changes} before any fault.${more} ` +
-      "Such figures depend on the length of the run. Set application.warm or a longer workload.warmUp, or check for overload.",
+    `No steady state for ${first.policy} (${first.condition})${who}: ${changes} before any fault. ` +
+      "Set application.warm or a longer workload.warmUp, or check for overload.",
   ];
 }
 
@@ -100,10 +81,8 @@ function faultTexts({ rows, seeds }: StudyReport): string[] {
 export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): string[] {
   return [
     ...modelTexts(report),
-    ...unfinished(report),
     ...seriesOf(report).flatMap(saturationTexts),
     ...dominatedTexts(report, conducts),
-    ...precisionText(report),
   ];
 }
 

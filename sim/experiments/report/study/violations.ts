@@ -1,6 +1,8 @@
 import type { StudyReport } from "../../study/explore.ts";
 import type { BrokenTally, StudyRow } from "../../study/study-row.ts";
 import { replayCommand, underFlag } from "../../../campaign/report/text/command-line.ts";
+import { counted } from "../../../campaign/report/text/units.ts";
+import type { NotedTable, TableCell } from "./noted-table.ts";
 
 /** Identifies a run that shows a policy's violation under a condition. */
 export interface BrokenRun {
@@ -32,9 +34,7 @@ export function runsToShow({ policies, rows }: StudyReport, countMax: number): B
       .filter((row) => row.policy === policy)
       .flatMap((row) => {
         const run = brokenRunOf(row);
-        return run === null
-          ? []
-          : [{ run, isPromised: brokenTexts(row).some(({ isPromised }) => isPromised) }];
+        return run === null ? [] : [{ run, isPromised: brokenGuarantees(row) !== "" }];
       })
       .map((each, turn) => ({ ...each, turn })),
   );
@@ -44,20 +44,58 @@ export function runsToShow({ policies, rows }: StudyReport, countMax: number): B
     .map(({ run }) => run);
 }
 
-/** Describes a row's violations with their seed counts: one text for each violated guarantee, and one for all other violations. */
-export function brokenTexts({ broken, failed }: StudyRow): { text: string; isPromised: boolean }[] {
-  const promised = broken.filter(({ isPromised }) => isPromised).map(tallyText);
-  const others = broken.filter(({ isPromised }) => !isPromised).map(tallyText);
-  const { count, first } = failed;
-  if (first !== null) promised.unshift(`not finished in ${count}, first in seed ${first.seed}: ${first.why}`);
-  return [
-    ...promised.map((text) => ({ text, isPromised: true })),
-    ...(others.length === 0
-      ? []
-      : [{ text: `not guaranteed in those runs: ${others.join(", ")}`, isPromised: false }]),
-  ];
+/** Describes a row's unfinished runs and violated guarantees. Empty if there are none. */
+export function brokenGuarantees({ broken, failed }: StudyRow): TableCell {
+  const unfinished = failed.count === 0 ? [] : [`${failed.count} not finished`];
+  const text = [...unfinished, ...broken.filter(({ isPromised }) => isPromised).map(tallyText)].join(", ");
+  return text && { text, means: "bad" };
 }
 
-function tallyText({ invariant, seedCount }: BrokenTally): string {
-  return `${invariant} in ${seedCount}`;
+/** @param pageOf returns the path of a run's HTML page, relative to the study's page, or null if none was written */
+export function violationTable(
+  { rows }: StudyReport,
+  studyFile: string,
+  pageOf?: (run: BrokenRun) => string | null,
+): NotedTable {
+  const cells = rows.flatMap((row): TableCell[][] => {
+    const run = brokenRunOf(row);
+    if (run === null) return [];
+    const isGiven = ({ invariant }: BrokenTally): boolean =>
+      row.promises.some((each) => each.invariant === invariant);
+    const others = row.broken.filter(({ isPromised }) => !isPromised);
+    const texts = [others.filter(isGiven), others.filter((each) => !isGiven(each))].map((own) =>
+      own.map(tallyText).join(", "),
+    );
+    const href = pageOf?.(run) ?? "";
+    const page = href && { text: `The run of seed ${run.seed}`, href };
+    return [
+      [
+        row.policy,
+        row.condition,
+        brokenGuarantees(row),
+        ...texts,
+        { text: replayOf(studyFile, run), means: "command" },
+        page,
+      ],
+    ];
+  });
+  const head = [
+    "policy",
+    "under",
+    "broken promises",
+    "violated while waived",
+    "violated, not guaranteed",
+    "replay",
+    "page",
+  ];
+  return {
+    title: "What breaks",
+    head,
+    rows: cells,
+    notes: cells.length === 0 ? ["No run broke anything."] : [],
+  };
+}
+
+function tallyText({ invariant, seedCount, firstSeed }: BrokenTally): string {
+  return `${invariant} in ${counted(seedCount, "run")} (first: seed ${firstSeed})`;
 }

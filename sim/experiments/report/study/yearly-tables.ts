@@ -4,7 +4,7 @@ import type { StudyReport } from "../../study/explore.ts";
 import { NO_ESTIMATE } from "../../study/statistics.ts";
 import { YEAR_SECONDS, YEARLY_MEASURES } from "../../study/yearly.ts";
 import { withInterval } from "./figures.ts";
-import type { NotedTable } from "./series.ts";
+import type { NotedTable } from "./noted-table.ts";
 
 /** One table for each condition that represents normal operation. */
 export function yearlyTables({ years = [], measures, rows }: StudyReport): NotedTable[] {

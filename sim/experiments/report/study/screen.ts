@@ -1,0 +1,113 @@
+/** The default output of a study in the terminal: its first page, cut to one screen, and then the verdict and the next command. */
+import { commandLine } from "../../../campaign/report/text/command-line.ts";
+import type { Page } from "../../../campaign/report/text/page.ts";
+import { count } from "../../../campaign/report/text/units.ts";
+import { visible } from "../../../campaign/report/text/visible.ts";
+import { hanging, paragraph, wrap } from "../../../campaign/report/text/wrap.ts";
+import type { StudyReport } from "../../study/explore.ts";
+import { SEEDS_ENOUGH } from "../../study/statistics.ts";
+import { SEEDS_MAX } from "../../study/study.ts";
+import { failureText, isUndecided } from "./answer.ts";
+import { reviewOf } from "./review.ts";
+import { detailLines, tableLines } from "./table.ts";
+import { brokenRunOf, replayOf } from "./violations.ts";
+
+const SCREEN = { lineCount: 40, width: 100 };
+
+/** How the study was run. `file` is the study's file, as commands name it. */
+interface Invocation {
+  readonly file: string;
+  readonly isFull?: boolean;
+  readonly isQuick?: boolean;
+  readonly hasReports?: boolean;
+}
+
+/** Renders everything before the verdict. It leaves room for the verdict, and for an empty line and the path of the reports. */
+export function renderStudy(report: StudyReport, invocation: Invocation, page: Page): string[] {
+  if (invocation.isFull === true)
+    return [...reviewLines(report, page, Infinity), ...detailLines(report, invocation.file, page)];
+  const lineCountMax = SCREEN.lineCount - 2 - verdictLines(report, invocation, page).length;
+  return reviewLines(report, { ...page, width: Math.min(page.width, SCREEN.width) }, lineCountMax);
+}
+
+/** To fit `lineCountMax`, drops the last items of the sections that are longest for their weight, and says so. */
+function reviewLines(report: StudyReport, page: Page, lineCountMax: number): string[] {
+  const { headline, reasons, table, others, assumptions, limits } = reviewOf(report);
+  const wrapped = (text: string): string[] => wrap(visible(text), page.width);
+  const bullet = (text: string): string[] => hanging("- ", wrap(visible(text), page.width - 2));
+  const section = (head: string[], items: string[][], weight: number) => ({
+    head,
+    items,
+    weight,
+    cutCount: 0,
+  });
+  const { strong, faint } = page.style;
+  const tableItems = [...tableLines(table, page), ...table.notes.flatMap(wrapped).map(faint)].map((line) => [
+    line,
+  ]);
+  const sections = [
+    section(
+      wrapped(headline).map(strong),
+      reasons.map((text) => paragraph(text, page)),
+      7,
+    ),
+    section([""], tableItems, 12),
+    section([], others.map(bullet), 3),
+    section(["", strong(`Assumptions of ${visible(report.name)}`)], assumptions.map(bullet), 11),
+    section([strong("Limits")], limits.map(bullet), 5),
+  ];
+  const linesOf = ({ head, items, cutCount }: (typeof sections)[number]): string[] => [
+    ...head,
+    ...items.flat(),
+    ...(cutCount === 0 ? [] : [faint(`  (${count(cutCount)} more with --full)`)]),
+  ];
+  while (sections.flatMap(linesOf).length > lineCountMax) {
+    const lengths = sections.map(({ items, weight }) => items.flat().length / weight);
+    const longest = sections[lengths.lastIndexOf(Math.max(...lengths))];
+    if (longest?.items.pop() === undefined) break;
+    longest.cutCount++;
+  }
+  return sections.flatMap(linesOf);
+}
+
+export function verdictLines(report: StudyReport, invocation: Invocation, { style, width }: Page): string[] {
+  const [verdict, command] = nextStep(report, invocation);
+  return [
+    ...wrap(visible(`Verdict: ${verdict}`), Math.min(width, SCREEN.width)).map(style.strong),
+    `  ${style.command(visible(command))}`,
+  ];
+}
+
+function nextStep(
+  report: StudyReport,
+  { file, isQuick, hasReports }: Invocation,
+): [verdict: string, command: string] {
+  const explore = (...flags: string[]): string =>
+    commandLine(["npx", "cache-sim", "explore", file, ...flags]);
+  const { search, rows, seeds } = report;
+  const winner = search?.cheapest ?? null;
+  const open = winner === null ? (search?.candidates ?? []) : [];
+  const none = open.some(({ eliminatedBy }) => eliminatedBy?.isCertain === false)
+    ? "undecided"
+    : "no recommendation";
+  const choice =
+    winner === null ? none : `choose ${winner}${search?.isConfirmed === true ? "" : ", provisionally"}`;
+  const failure = failureText(report);
+  const verdict = failure === null ? choice : `${choice}. The study fails, because ${failure}`;
+  const failed = rows.find((row) => row.failed.count > 0 || row.broken.some(({ isPromised }) => isPromised));
+  const run = failed && brokenRunOf(failed);
+  if (run) return [`${verdict}. Replay a failing run:`, replayOf(file, run)];
+  if (isQuick === true) return [`${verdict}. Run the whole study:`, explore()];
+  // A percentile with too few samples has no estimate of the seeds that it needs, so try four times as many.
+  const needed = open
+    .filter(isUndecided)
+    .map(({ bounds = [] }) =>
+      Math.max(...bounds.map((each) => each.seedsNeeded ?? (each.verdict === "met" ? 0 : 4 * seeds))),
+    );
+  const wanted = Math.min(SEEDS_MAX, Math.max(SEEDS_ENOUGH, needed.length === 0 ? 0 : Math.min(...needed)));
+  if (wanted > seeds && search?.isConfirmed !== true)
+    return [`${verdict}. Run more seeds:`, explore("--seeds", String(wanted))];
+  return hasReports === true
+    ? [`${verdict}. Print every table:`, explore("--full")]
+    : [`${verdict}. Write the reports, with every table and plot:`, explore("--out", "reports")];
+}

@@ -1,0 +1,166 @@
+import { readdirSync, readFileSync } from "node:fs";
+import { describe, expect, test } from "vitest";
+import { plainPage } from "../../../sim/campaign/report/text/page.ts";
+import { knownNames } from "../../../sim/cli/known.ts";
+import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
+import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
+import { studyPage } from "../../../sim/experiments/report/study/page.ts";
+import { plotsOf } from "../../../sim/experiments/report/study/plots.ts";
+import { renderStudy, verdictLines } from "../../../sim/experiments/report/study/screen.ts";
+import { seriesOf } from "../../../sim/experiments/report/study/series.ts";
+import { type Figure, ratio } from "../../../sim/engine/check/measures/measure.ts";
+import { type CellResult, type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
+import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
+import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+
+const CURVES = { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] };
+
+/** Runs a study on given figures. Every run has 100 requests, of which only those of `naive` fail or are lost. */
+async function reportOn(
+  fields: object,
+  broken: CellResult["runs"][number]["broken"] = [],
+): Promise<StudyReport> {
+  const input = {
+    name: "s",
+    story: "Why.",
+    policies: ["naive", "abd", "quorum"],
+    cost: "messages",
+    seeds: 2,
+    ...fields,
+  };
+  const loaded = loadStudy(JSON.stringify(input), "s.json", knownNames);
+  if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
+  const perform = async ({ policy, firstSeed, lastSeed, measures }: CellTask): Promise<CellResult> => {
+    const given: Record<string, Figure> = {
+      messages: ratio(policy.length, 1),
+      availability: ratio(100, 100),
+      "lost-writes": ratio(policy === "naive" ? 30 : 0, 100),
+    };
+    const figures = measures.map((name) => given[name] ?? NOTHING);
+    const runs = Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => {
+      return {
+        seed: firstSeed + index,
+        figures,
+        broken: policy === "quorum" ? broken : [],
+        curves: CURVES,
+        error: null,
+      };
+    });
+    return { promises: [], runs };
+  };
+  return explore(loaded.value, { pool: { slotCount: 1, perform, close: async () => undefined } });
+}
+
+function screenOf(report: StudyReport, flags = {}): string[] {
+  const invocation = { file: "s.yaml", ...flags };
+  return [...renderStudy(report, invocation, plainPage), ...verdictLines(report, invocation, plainPage)];
+}
+
+const flat = (lines: readonly string[]): string => lines.join(" ").replaceAll(/\s+/g, " ");
+const UNDECIDED = { bounds: ["lost-writes = 0", "availability >= 99.9%"] };
+
+describe("the first page of a study", () => {
+  test("calls policies undecided if they have missed no bound, and asks for more seeds", async () => {
+    const lines = screenOf(await reportOn(UNDECIDED));
+    expect(lines[0]).toBe(
+      "Undecided: abd and quorum may meet all bounds, but 2 seeds are too few to show it.",
+    );
+    expect(lines).toContainEqual(expect.stringMatching(/^abd +met: 0% +undecided +3$/));
+    expect(lines).toContainEqual(expect.stringMatching(/^naive +missed: 30% +undecided +5$/));
+    // 200 successes leave a rate of 0.025^(1/200) = 98.2% possible.
+    expect(flat(lines)).toContain(
+      'Each of abd and quorum is undecided on "availability >= 99.9%": with 2 seeds, it could still be as low as 98.2%.',
+    );
+    expect(lines.slice(-2)).toEqual([
+      "Verdict: undecided. Run more seeds:",
+      `  npx cache-sim explore s.yaml --seeds ${/About (\d+) seeds would decide it/.exec(flat(lines))?.[1]}`,
+    ]);
+  });
+
+  test.each([
+    [
+      { ...UNDECIDED },
+      { isQuick: true },
+      "Verdict: undecided. Run the whole study: npx cache-sim explore s.yaml",
+    ],
+    [
+      { bounds: ["messages < 1"], seeds: 20 },
+      { hasReports: true },
+      "Verdict: no recommendation. Print every table: npx cache-sim explore s.yaml --full",
+    ],
+    [
+      { bounds: ["lost-writes = 0"] },
+      {},
+      "Verdict: choose abd, provisionally. Run more seeds: npx cache-sim explore s.yaml --seeds 20",
+    ],
+  ])("ends with the verdict and one command for %j", async (fields, flags, expected) => {
+    expect(flat(screenOf(await reportOn(fields), flags).slice(-2))).toBe(expected);
+  });
+
+  test("ends with the replay of a violated guarantee, even if another policy wins", async () => {
+    const report = await reportOn({ bounds: ["lost-writes = 0"] }, [{ name: "regular", isPromised: true }]);
+    expect(flat(screenOf(report))).toMatch(
+      /The study fails, because quorum violates its guarantee regular .* replay s\.yaml --policy quorum --seed 1 --under all$/,
+    );
+  });
+
+  test("states the inputs in every format, but no secret", async () => {
+    const report = await reportOn({
+      scenario: {
+        cluster: { machines: 3 },
+        network: { regions: { roundTrips: { a: { b: "61ms" } } } },
+        workload: { clients: 4, from: { a: "75%", b: "25%" }, rate: "23/s" },
+      },
+      faults: { crash: [{ kind: "crash", count: 1, lasts: "2s" }] },
+      settings: { patient: { timing: { retryMs: "347ms" } }, locked: { config: { password: "letmein" } } },
+    });
+    for (const text of [
+      flat(screenOf(report)),
+      studyMarkdown(report, "s.yaml"),
+      studyPage(report, { studyFile: "s.yaml", pageOf: () => null }),
+    ]) {
+      for (const fact of [
+        "a to b 61 ms",
+        "4 clients (3 in a, 1 in b), 23 requests a second",
+        "crash (count 1, lasts 2s)",
+        "timing.retryMs 347ms",
+      ])
+        expect(text).toContain(fact);
+    }
+    expect(JSON.stringify(report)).not.toContain("letmein");
+  });
+
+  test("fits one screen with 90 candidates and 12 bounds, and says what it left out", async () => {
+    const settings = Object.fromEntries(
+      Array.from({ length: 30 }, (_, index) => [`s${index}`, { timing: { retryMs: `${100 + index}ms` } }]),
+    );
+    const bounds = Array.from({ length: 12 }, (_, index) => `messages < ${10 + index}`);
+    const report = await reportOn({ settings, bounds, measures: ["messages"] });
+    const lines = screenOf(report);
+    expect(lines.length).toBeLessThanOrEqual(38);
+    expect(lines.filter((line) => line.length > 100)).toEqual([]);
+    expect(flat(lines)).toContain("more with --full");
+    expect(flat(screenOf(report, { isFull: true }))).toContain('Setting "s29": timing.retryMs 129ms.');
+  });
+
+  const folder = new URL("../../../reports/examples/", import.meta.url);
+  test.each(readdirSync(folder).filter((file) => file.endsWith(".json")))(
+    "fits one screen for %s",
+    (file) => {
+      const lines = screenOf(JSON.parse(readFileSync(new URL(file, folder), "utf8")) as StudyReport);
+      expect(lines.length).toBeLessThanOrEqual(38);
+      expect(lines.filter((line) => line.length > 100)).toEqual([]);
+    },
+  );
+});
+
+test("a measure without values gets no plot", async () => {
+  const report = await reportOn({
+    sweeps: { load: { points: { 1: {}, 2: {} }, plots: ["read-p50", "messages"] } },
+  });
+  expect(
+    seriesOf(report)
+      .flatMap(plotsOf)
+      .map(({ file }) => file),
+  ).toEqual(["load-messages.svg"]);
+});
