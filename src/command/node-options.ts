@@ -1,5 +1,6 @@
 /** The cache options that follow from a server's settings. The simulator uses them too, to test a deployed configuration. */
-import type { Limits } from "../base/options.ts";
+import { DEFAULT_HEALTH } from "../base/observe/node-health.ts";
+import { DEFAULT_TIMING, type Limits } from "../base/options.ts";
 import type { CacheSetup } from "../node/setup.ts";
 import type { Settings } from "./settings.ts";
 
@@ -25,4 +26,16 @@ export function isAlone({ members, listen }: Settings): boolean {
 /** As in Redis, a `maxMemory` of 0 means no limit. */
 export function capacityOptionsOf({ maxMemory = 0 }: Settings): Pick<CacheSetup, "limits" | "eviction"> {
   return maxMemory > 0 ? { limits: { ...LIMITS, bytesMax: maxMemory }, eviction: "lru" } : { limits: LIMITS };
+}
+
+/** Each field of the options `timing` and `health` is a setting of the same name. Options that no setting names are omitted. */
+export function timingOptionsOf(settings: Settings): Pick<CacheSetup, "timing" | "health" | "clockSkewMs"> {
+  const given = Object.entries(settings).filter(([, value]) => value !== undefined);
+  const timing = given.filter(([name]) => name in DEFAULT_TIMING);
+  const health = given.filter(([name]) => name in DEFAULT_HEALTH);
+  return {
+    ...(timing.length > 0 && { timing: Object.fromEntries(timing) }),
+    ...(health.length > 0 && { health: Object.fromEntries(health) }),
+    ...(settings.clockSkewMs !== undefined && { clockSkewMs: settings.clockSkewMs }),
+  };
 }

@@ -47,6 +47,23 @@ export function parseCount(text: string): number {
   throw new UsageError(`expected a whole number above 0, got ${JSON.stringify(text)}`);
 }
 
+const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+/** The longest delay that a Node.js timer supports. */
+const DURATION_MS_MAX = 2_147_483_647;
+
+/** Returns a parser for durations of at least `minMs`, such as 300ms or 1.5s. A number without a unit is in milliseconds. */
+export function durationFrom(minMs: number): (text: string) => number {
+  return (text) => {
+    const [, count, unit = "ms"] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(text.trim().toLowerCase()) ?? [];
+    // Remove the rounding error of the product, which would make 1.1s a fraction of a millisecond.
+    const ms = Number((Number(count) * (MS_PER_UNIT[unit] as number)).toPrecision(15));
+    if (Number.isInteger(ms) && ms >= minMs && ms <= DURATION_MS_MAX) return ms;
+    throw new UsageError(
+      `expected whole milliseconds from ${minMs} to ${DURATION_MS_MAX}, such as 300, 300ms or 2s, got ${JSON.stringify(text)}`,
+    );
+  };
+}
+
 const YES = /^(?:yes|y|true|on|1)$/i;
 const NO = /^(?:no|n|false|off|0)$/i;
 

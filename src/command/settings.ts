@@ -6,6 +6,7 @@ import { messageOf } from "../base/errors.ts";
 import { didYouMean } from "../base/names.ts";
 import { parsePolicy } from "./policy-setting.ts";
 import {
+  durationFrom,
   oneOf,
   parseAddress,
   parseAddresses,
@@ -35,6 +36,8 @@ function setting<Value>(
 ): Setting<Value> {
   return { placeholder, brief, parse, ...(kind !== undefined && { kind }) };
 }
+
+const parseMs = durationFrom(1);
 
 export const SETTINGS = {
   port: setting("PORT", "Port for Redis clients; 0 picks a free one (6379)", parsePort),
@@ -76,6 +79,20 @@ export const SETTINGS = {
     "Non-atomic MULTI: warn (default) or reject",
     oneOf<"warn" | "reject">(["warn", "reject"]),
   ),
+  deadlineMs: setting("MS", "Time limit of an operation (1000)", parseMs),
+  retryMs: setting("MS", "First retry delay; keep above the round trip (100)", parseMs),
+  retryMsMax: setting("MS", "Longest delay between retries (400)", parseMs),
+  healthMs: setting("MS", "Interval between pings to peers (2000)", parseMs),
+  repairMs: setting("MS", "Interval between replica comparisons (1000)", parseMs),
+  expiryMs: setting("MS", "Interval between scans for expired keys (5000)", parseMs),
+  statisticsMs: setting("MS", "Interval between statistics events (10000)", parseMs),
+  graceMs: setting("MS", "How long tombstones are kept (3600000)", parseMs),
+  stampAheadMs: setting("MS", "How far a timestamp may lead the clock (500)", parseMs),
+  clockSkewMs: setting("MS", "Largest difference between wall clocks (0)", durationFrom(0)),
+  degradedAfter: setting("COUNT", "Missed pings until a peer is degraded (1)", parseCount),
+  suspectedAfter: setting("COUNT", "Missed pings until a primary is replaced (2)", parseCount),
+  unhealthyAfter: setting("COUNT", "Missed pings until a peer is unhealthy (4)", parseCount),
+  healthyAfter: setting("COUNT", "Answered pings until a peer is healthy (2)", parseCount),
   log: setting("text|json", "Log format (text on a terminal)", oneOf<"text" | "json">(["text", "json"])),
 } as const;
 

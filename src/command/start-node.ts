@@ -13,7 +13,7 @@ import { withFirstName } from "../policies/index.ts";
 import { importRecovered } from "./backup/recovered-values.ts";
 import { notePolicy, readPolicy } from "./journal-policy.ts";
 import type { Log } from "./log.ts";
-import { capacityOptionsOf, DEFAULT_POLICY, isAlone } from "./node-options.ts";
+import { capacityOptionsOf, DEFAULT_POLICY, isAlone, timingOptionsOf } from "./node-options.ts";
 import { type Platform, systemPlatform } from "./platform.ts";
 import { flagOf, type Settings } from "./settings.ts";
 import { identitiesOf } from "./tls.ts";
@@ -134,6 +134,7 @@ async function startUnder(
   const capacity = capacityOptionsOf(settings);
   const common = {
     ...policyOf(policy),
+    ...timingOptionsOf(settings),
     ...further,
     clock,
     ...capacity,

@@ -1,8 +1,10 @@
 /** Reads a server's settings with the server's own parser, and turns them into the cache options that the server would use. */
 import { basename, isAbsolute, join } from "node:path";
-import { capacityOptionsOf, DEFAULT_POLICY } from "../../../src/command/node-options.ts";
+import { capacityOptionsOf, DEFAULT_POLICY, timingOptionsOf } from "../../../src/command/node-options.ts";
 import { policyOf } from "../../../src/command/policy-setting.ts";
 import { flagOf, mergeSettings, SETTINGS, type Settings, variableOf } from "../../../src/command/settings.ts";
+import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
+import { DEFAULT_TIMING } from "../../../src/base/options.ts";
 import { readEnvFile } from "../../engine/files/env-file.ts";
 import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
@@ -15,6 +17,8 @@ const SIMULATED: readonly string[] = [
   "members",
   "expect",
   "replication",
+  "clockSkewMs",
+  ...(Object.keys({ ...DEFAULT_TIMING, ...DEFAULT_HEALTH }) as (keyof Settings)[]),
 ] satisfies (keyof Settings)[];
 
 /**
@@ -28,6 +32,7 @@ export function readServerConfig(config: unknown, folder: string): ReadOptions {
     options: {
       ...policyOf(policy),
       ...capacityOptionsOf(settings),
+      ...timingOptionsOf(settings),
       folder: journal,
       members,
       expect,

@@ -4,7 +4,10 @@ import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { stepsOf } from "../../support/doc-page.ts";
 import { parseBytes } from "../../../src/command/setting-values.ts";
-import { mergeSettings, type Settings } from "../../../src/command/settings.ts";
+import { DEFAULT_HEALTH } from "../../../src/base/observe/node-health.ts";
+import { DEFAULT_TIMING } from "../../../src/base/options.ts";
+import { timingOptionsOf } from "../../../src/command/node-options.ts";
+import { mergeSettings, type SettingName, SETTINGS, type Settings } from "../../../src/command/settings.ts";
 import { UsageError } from "../../../src/command/usage-error.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "settings-"));
@@ -34,6 +37,27 @@ describe("server settings", () => {
     });
     writeFileSync(config, encryption?.text ?? "");
     expect(mergeSettings({ config }, {})).toMatchObject({ tlsCa: "/etc/cache/ca.crt" });
+  });
+
+  test("timing comes from flags, variables and the file, and becomes the library's options", () => {
+    writeFileSync(config, "retry-ms: 300\nretryMsMax: 1.1s\ngrace-ms: 2h\nsuspected-after: 3\nclock-skew-ms: 0\n");
+    const settings = mergeSettings({ config, healthMs: 500, repairMs: undefined }, { PHYXIUS_DEADLINE_MS: "2500ms" });
+    expect(timingOptionsOf(settings)).toStrictEqual({
+      timing: { retryMs: 300, retryMsMax: 1100, graceMs: 7_200_000, healthMs: 500, deadlineMs: 2500 },
+      health: { suspectedAfter: 3 },
+      clockSkewMs: 0,
+    });
+  });
+
+  test("each field of timing and health is a setting, whose help shows the default", () => {
+    for (const [name, usual] of Object.entries({ ...DEFAULT_TIMING, ...DEFAULT_HEALTH }))
+      expect(SETTINGS[name as SettingName].brief).toContain(`(${usual})`);
+  });
+
+  test.each(["0", "-5", "0.3", "1.5ms", "300 seconds", "1e3", "", "s", "600h"])("retry-ms: %j is rejected", (text) => {
+    expect(() => mergeSettings({}, { PHYXIUS_RETRY_MS: text })).toThrow(
+      `PHYXIUS_RETRY_MS: expected whole milliseconds from 1 to 2147483647, such as 300, 300ms or 2s, got "${text}"`,
+    );
   });
 
   test("a config file with only a comment gives no settings", () => {
