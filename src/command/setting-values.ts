@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { didYouMean } from "../base/names.ts";
+import { TIMING_MS_MAX } from "../node/resolve-options.ts";
 import { parseFlags } from "../server/notification-flags.ts";
 import { UsageError } from "./usage-error.ts";
 
@@ -48,8 +49,6 @@ export function parseCount(text: string): number {
 }
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-/** The longest delay that a Node.js timer supports. */
-const DURATION_MS_MAX = 2_147_483_647;
 
 /** Returns a parser for durations of at least `minMs`, such as 300ms or 1.5s. A number without a unit is in milliseconds. */
 export function durationFrom(minMs: number): (text: string) => number {
@@ -57,9 +56,9 @@ export function durationFrom(minMs: number): (text: string) => number {
     const [, count, unit = "ms"] = /^(\d+(?:\.\d+)?)\s*(ms|s|m|h)?$/.exec(text.trim().toLowerCase()) ?? [];
     // Remove the rounding error of the product, which would make 1.1s a fraction of a millisecond.
     const ms = Number((Number(count) * (MS_PER_UNIT[unit] as number)).toPrecision(15));
-    if (Number.isInteger(ms) && ms >= minMs && ms <= DURATION_MS_MAX) return ms;
+    if (Number.isInteger(ms) && ms >= minMs && ms <= TIMING_MS_MAX) return ms;
     throw new UsageError(
-      `expected whole milliseconds from ${minMs} to ${DURATION_MS_MAX}, such as 300, 300ms or 2s, got ${JSON.stringify(text)}`,
+      `expected whole milliseconds from ${minMs} to ${TIMING_MS_MAX}, such as 300, 300ms or 2s, got ${JSON.stringify(text)}`,
     );
   };
 }

@@ -34,7 +34,7 @@ const CLOCK_DRIFT_PPM_MAX = 200_000;
 const HEALTH_COUNT_MAX = 1_000_000;
 
 /** The longest delay that a Node.js timer supports. */
-const TIMING_MS_MAX = 2_147_483_647;
+export const TIMING_MS_MAX = 2_147_483_647;
 
 export interface ResolvedOptions extends OperationSettings {
   readonly replication: number;

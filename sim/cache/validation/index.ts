@@ -1,7 +1,7 @@
 import type { System } from "../../engine/contract/system.ts";
 import { validateFanOut } from "./fan-out.ts";
 import type { Comparison } from "./comparison.ts";
-import { validateStaleness } from "./k-staleness.ts";
+import { validateStaleness, validateVisibility } from "./staleness.ts";
 import { validateLostWrites } from "./lost-writes.ts";
 import { validateCell } from "./pbs-cell.ts";
 import { pbsModels, ymmrAsPrinted, publishedCells } from "./pbs-models.ts";
@@ -43,6 +43,8 @@ export async function validate(
       return validatePbs(part, system, trialCount);
     case "k-staleness":
       return validateStaleness(system);
+    case "t-visibility":
+      return validateVisibility(system);
     case "quorums":
       return validateAvailability(system);
     case "fan-out":

@@ -5,6 +5,7 @@
 export const validationTables = [
   "pbs",
   "k-staleness",
+  "t-visibility",
   "quorums",
   "fan-out",
   "placement",

@@ -8,6 +8,8 @@ export interface Anchors {
    * when that ends.
    */
   earliestUs(operation: PlanOperation, resume: () => void): number | null;
+  /** Whether another operation waits for this one. Its client then waits for the response, even in an open loop. */
+  isAwaited(id: string): boolean;
   end(id: string, nowUs: number): void;
 }
 
@@ -15,6 +17,7 @@ export interface Anchors {
 export function createAnchors({ operations }: Plan): Anchors | null {
   if (operations.every(({ after }) => after === undefined)) return null;
   const ids = new Set(operations.flatMap(({ id, during }) => (during === undefined ? id : [])));
+  const awaited = new Set(operations.map(({ after }) => after?.operation));
   const endedUs = new Map<string, number>();
   const waiting = new Map<string, (() => void)[]>();
   return {
@@ -25,6 +28,7 @@ export function createAnchors({ operations }: Plan): Anchors | null {
       memoized(waiting, after.operation, () => []).push(resume);
       return null;
     },
+    isAwaited: (id) => awaited.has(id),
     end(id, nowUs) {
       endedUs.set(id, nowUs);
       for (const resume of waiting.get(id) ?? []) resume();

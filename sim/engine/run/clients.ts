@@ -110,7 +110,8 @@ export class Clients extends Calls {
     const { plan, callMeasured } = this;
     const isFinalRead = planned.atMs >= plan.phases.settleMs;
     if (callMeasured !== undefined && !isFinalRead) {
-      if (plan.measurement === "closed-loop") return callMeasured(planned, done);
+      if (plan.measurement === "closed-loop" || this.anchors?.isAwaited(planned.id) === true)
+        return callMeasured(planned, done);
       this.busyCount++;
       callMeasured(planned, () => this.busyCount--);
       return done();

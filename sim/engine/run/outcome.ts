@@ -67,6 +67,8 @@ export interface Outcome {
    * `lost-writes` is measured.
    */
   readonly probedWrites?: { readonly acknowledged: number; readonly lost: number };
+  /** The results of the probe reads of an extra run, in ascending order of delay. Set only if t-visibility is measured. */
+  readonly visibility?: readonly VisibilityPoint[];
   /** The resources used by an extra run without clients and faults. Set only if an idle cost is measured. */
   readonly idle?: Work | undefined;
   /**
@@ -87,4 +89,11 @@ export interface Outcome {
   readonly choices: HandSetChoices;
   /** A fingerprint of which events ran when and where. It does not depend on tracing. */
   readonly digest: string;
+}
+
+/** How many probe reads started `afterMs` after an acknowledged write and succeeded, and how many of them returned that write. */
+export interface VisibilityPoint {
+  readonly afterMs: number;
+  readonly probeCount: number;
+  readonly visibleCount: number;
 }

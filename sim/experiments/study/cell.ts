@@ -11,7 +11,7 @@ import {
 } from "../../engine/check/measures/workload-operations.ts";
 import { countOverTime, type TimeCounts } from "../../engine/check/measures/timeline.ts";
 import { windowOf } from "../../engine/check/measures/origin.ts";
-import type { Outcome } from "../../engine/run/outcome.ts";
+import type { Outcome, VisibilityPoint } from "../../engine/run/outcome.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run } from "../../engine/run/run.ts";
 import {
@@ -54,6 +54,7 @@ export interface SeedResult {
   /** The violated invariants, with the guaranteed ones first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
+  readonly visibility?: readonly VisibilityPoint[] | undefined;
   /** The run's counts for each interval of time. Missing if the run could not be finished. */
   readonly timeCounts?: TimeCounts;
   /** The length of the measurement window. Missing if the run could not be finished. */
@@ -166,6 +167,7 @@ async function runSeed(
         }))
         .sort((a, b) => Number(b.isPromised) - Number(a.isPromised)),
       curves: curvesOf(outcome),
+      visibility: outcome.visibility,
       // Use the planned phase times instead of the actual ones, so that all seeds have the same intervals however long each took
       // to recover.
       timeCounts: countOverTime({ ...outcome.record, plan: { ...outcome.record.plan, phases: plan.phases } }),

@@ -1,5 +1,6 @@
 import { mergeEvidence, missingEvidence, type RunEvidence } from "../../engine/contract/run-evidence.ts";
 import type { Timeline } from "../../engine/check/measures/timeline.ts";
+import type { VisibilityPoint } from "../../engine/run/outcome.ts";
 import type { SafeLoad } from "./safe-load.ts";
 import type { ArrivalKind } from "./arrivals.ts";
 import type { Curves } from "./cell.ts";
@@ -47,6 +48,8 @@ export interface StudyRow {
   /** The measured quantities that had not reached a steady state before the first fault. Left out if there are none. */
   readonly drifts?: readonly Drift[];
   readonly curves: Curves;
+  /** The curve of t-visibility over t. Set only if the study has such a measure. */
+  readonly visibility?: readonly VisibilityPoint[];
   /** The time that `curves` cover. Older reports lack it. */
   readonly durationMs?: number;
   /** The data for the plots over time. Older reports lack this field. */

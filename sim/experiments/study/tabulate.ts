@@ -18,6 +18,7 @@ import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
 import { clientSharesOf, latencyByRegion } from "./regions.ts";
 import { timelineOf } from "../../engine/check/measures/timeline.ts";
+import { mergeVisibility } from "../../engine/check/measures/visibility-probes.ts";
 import { areWithinError, cpuModelOf } from "./model-error.ts";
 import type { BrokenTally, StudyRow } from "./study-row.ts";
 import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
@@ -87,6 +88,7 @@ export function tabulate(
     const unsupported = unsupportedIn(cell);
     const overTime = cell.runs.flatMap((run) => run.timeCounts ?? []);
     const drifts = findDrifts(overTime, study.measures, scenario.workload.rate);
+    const visibility = mergeVisibility(cell.runs.flatMap((run) => run.visibility ?? []));
     const regions = latencyByRegion(cell.runs.flatMap((run) => run.regions ?? []));
     return {
       condition: conditionName(cell.condition),
@@ -111,6 +113,7 @@ export function tabulate(
       ...(sampledChecksOf(scenario).length > 0 && { sampledChecks: sampledChecksOf(scenario) }),
       ...tallyFaults(cell.runs),
       curves: addCurves(cell.runs.map(({ curves }) => curves)),
+      ...(visibility.length > 0 && { visibility }),
       timeline: timelineOf(overTime),
       ...(drifts.length > 0 && { drifts }),
       durationMs: phases.safetyMs + phases.settleMs,

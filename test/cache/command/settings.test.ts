@@ -40,8 +40,14 @@ describe("server settings", () => {
   });
 
   test("timing comes from flags, variables and the file, and becomes the library's options", () => {
-    writeFileSync(config, "retry-ms: 300\nretryMsMax: 1.1s\ngrace-ms: 2h\nsuspected-after: 3\nclock-skew-ms: 0\n");
-    const settings = mergeSettings({ config, healthMs: 500, repairMs: undefined }, { PHYXIUS_DEADLINE_MS: "2500ms" });
+    writeFileSync(
+      config,
+      "retry-ms: 300\nretryMsMax: 1.1s\ngrace-ms: 2h\nsuspected-after: 3\nclock-skew-ms: 0\n",
+    );
+    const settings = mergeSettings(
+      { config, healthMs: 500, repairMs: undefined },
+      { PHYXIUS_DEADLINE_MS: "2500ms" },
+    );
     expect(timingOptionsOf(settings)).toStrictEqual({
       timing: { retryMs: 300, retryMsMax: 1100, graceMs: 7_200_000, healthMs: 500, deadlineMs: 2500 },
       health: { suspectedAfter: 3 },
@@ -54,11 +60,14 @@ describe("server settings", () => {
       expect(SETTINGS[name as SettingName].brief).toContain(`(${usual})`);
   });
 
-  test.each(["0", "-5", "0.3", "1.5ms", "300 seconds", "1e3", "", "s", "600h"])("retry-ms: %j is rejected", (text) => {
-    expect(() => mergeSettings({}, { PHYXIUS_RETRY_MS: text })).toThrow(
-      `PHYXIUS_RETRY_MS: expected whole milliseconds from 1 to 2147483647, such as 300, 300ms or 2s, got "${text}"`,
-    );
-  });
+  test.each(["0", "-5", "0.3", "1.5ms", "300 seconds", "1e3", "", "s", "600h"])(
+    "retry-ms: %j is rejected",
+    (text) => {
+      expect(() => mergeSettings({}, { PHYXIUS_RETRY_MS: text })).toThrow(
+        `PHYXIUS_RETRY_MS: expected whole milliseconds from 1 to 2147483647, such as 300, 300ms or 2s, got "${text}"`,
+      );
+    },
+  );
 
   test("a config file with only a comment gives no settings", () => {
     writeFileSync(config, "# nothing yet\n");

@@ -35,7 +35,7 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
     };
   }
   const { measure: name = "", operator, number, unit, word, within = null } = groups;
-  const measure = measures.find((each) => each.name === name);
+  const measure = measureByName(name);
   const names = measures.map((each) => each.name);
   if (measure === undefined) {
     return { problem: unknownName("measures", name, names) };

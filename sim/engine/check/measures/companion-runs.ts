@@ -1,14 +1,14 @@
 /**
- * Three things cannot be measured in a workload's own run: the loss of a write that is later overwritten or expires, the cost of
- * an idle cluster, and the performance without faults. Each is measured in a companion run with the same seed.
+ * Four things cannot be measured in a workload's own run: the loss of a write that is later overwritten or expires, t-visibility,
+ * the cost of an idle cluster, and the performance without faults. Each is measured in a companion run with the same seed.
  */
 import { type Plan, withFixedPhases } from "../../contract/plan.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { run } from "../../run/run.ts";
 import type { RunOptions } from "../../run/run-options.ts";
 import type { Measure } from "./measure.ts";
-import { countLosses, probedPlan } from "./write-probes.ts";
-import { dueUsOf } from "./workload-operations.ts";
+import { countVisible, visibilityPlan } from "./visibility-probes.ts";
+import { asDrawn, countLosses, probedPlan } from "./write-probes.ts";
 import { withTrafficListed } from "../../plan/draw/draw-traffic.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
 import { controlLevelsOf, timeToRecoverUs } from "./time-to-recover.ts";
@@ -31,6 +31,8 @@ export async function withCompanionRuns(
   const needs = (name: Measure["companion"]): boolean => measures.some(({ companion }) => companion === name);
   const options = { system, isAborted, invariants: [] };
   const probed = needs("probed-writes") ? probedPlan(withoutApplication(outcome), system) : null;
+  const delaysMs = [...new Set(measures.flatMap(({ probeDelayMs }) => probeDelayMs ?? []))];
+  const delayed = delaysMs.length > 0 ? visibilityPlan(withoutApplication(outcome), system, delaysMs) : null;
   const isCompared =
     needs("control") || (needs("control-with-origin") && outcome.record.origin !== undefined);
   // Recovery time is measured against a control run with the same seed and no faults. That comparison can only shorten the time,
@@ -40,6 +42,7 @@ export async function withCompanionRuns(
     ...outcome,
     ...(control !== null && { control: controlLevelsOf(await run(control, options)) }),
     ...(probed !== null && { probedWrites: countLosses(await run(probed, options)) }),
+    ...(delayed !== null && { visibility: countVisible(await run(delayed, options)) }),
     ...(needs("idle") && { idle: (await run(idlePlan(outcome.plan, system), options)).statistics.window }),
   };
 }
@@ -58,10 +61,7 @@ function withoutApplication(outcome: Outcome): Outcome {
   const { application, ...plan } = outcome.plan;
   if (application === undefined) return outcome;
   const calls = outcome.record.history.filter(({ startedBy }) => startedBy === undefined);
-  const operations = calls.map((call) => {
-    const { id, client, kind, key, input } = call;
-    return { id, client: client.replace(/\+\d+$/, ""), atMs: dueUsOf(call) / 1000, f: kind, key, input };
-  });
+  const operations = calls.map((call) => ({ ...asDrawn(call), f: call.kind }));
   return { ...outcome, plan: { ...plan, operations, traffic: undefined } };
 }
 

@@ -33,6 +33,7 @@ import type { Measure, Need } from "./measure.ts";
 import { withSampling } from "./sampled.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
 import { goodput, oldestOriginRead, originLoad, originStaleReads, peakOriginLoad } from "./origin.ts";
+import { visibilityAfter } from "./visibility-probes.ts";
 import { neverRecovers, timeToRecover } from "./time-to-recover.ts";
 
 const QUANTILES = [
@@ -108,11 +109,12 @@ const DEFINITIONS: readonly Definition[] = [
   },
   ...[10, 100, 1000].map((ms): Definition => ({
     name: `stale-after-${ms}ms`,
-    summary: `Of the hits ${ms} ms or more after the last write of their key, the share that are stale (t-visibility).`,
+    summary: `Share of stale hits, averaged over all hits ${ms} ms or more after the last write of their key, however late.`,
     unit: "share",
     figure: staleAfter(ms),
     needs: READS,
   })),
+  ...[0, 10, 100, 1000].map(visibilityMeasure),
   ...[2, 3].map((count): Definition => ({
     name: `behind-${count}`,
     summary: `Share of hits that are at least ${count} versions behind (k-staleness).`,
@@ -347,8 +349,19 @@ export const measures: readonly Measure[] = withSampling(
   })),
 );
 
+/** Finds a measure of `measures`, or t-visibility for any other time below 100 s, such as `t-visibility-25ms`. */
 export function measureByName(name: string): Measure | undefined {
-  return measures.find((measure) => measure.name === name);
+  const [, ms] = /^t-visibility-((?:0|[1-9]\d{0,4})(?:\.\d{0,2}[1-9])?)ms$/.exec(name) ?? [];
+  const listed = measures.find((measure) => measure.name === name);
+  return listed ?? (ms === undefined ? undefined : visibilityMeasure(Number(ms)));
+}
+
+export function visibilityMeasure(ms: number): Measure {
+  const summary = `Chance that a successful read which starts ${ms} ms after an acknowledged write returns it.`;
+  return {
+    ...share(`t-visibility-${ms}ms`, summary, visibilityAfter(ms), [...READS, "writes"]),
+    probeDelayMs: ms,
+  };
 }
 
 function share(name: string, summary: string, figure: Measure["figure"], needs: readonly Need[]): Measure {

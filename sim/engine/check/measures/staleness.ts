@@ -56,16 +56,9 @@ export interface ObservedHit {
   readonly isStale: boolean;
 }
 
-/**
- * Lists each hit that followed a write of its key, with the time since the latest such write. The share of fresh hits at time t
- * or later is the t-visibility of Bailis et al. ("Probabilistically Bounded Staleness", VLDB 2012).
- */
+/** Lists each hit that followed a write of its key, with the time since the latest such write. */
 export function observedHits({ record }: Outcome): readonly ObservedHit[] {
-  const inWindow = new Set(
-    systemOperations(record)
-      .filter(isHit)
-      .map(({ id }) => id),
-  );
+  const inWindow = hitIdsOf(record);
   return [...byKey(withoutCalls(record).history).values()].flatMap((operations) => {
     const stale = new Set(staleReads(operations).map(({ read }) => read));
     const ends = operations
@@ -84,14 +77,14 @@ export function observedHits({ record }: Outcome): readonly ObservedHit[] {
 }
 
 function staleOf({ record }: Outcome): readonly StaleRead[] {
-  const inWindow = new Set(
-    systemOperations(record)
-      .filter(isHit)
-      .map(({ id }) => id),
-  );
+  const inWindow = hitIdsOf(record);
   return [...byKey(withoutCalls(record).history).values()]
     .flatMap(staleReads)
     .filter(({ read }) => inWindow.has(read.id));
+}
+
+function hitIdsOf(record: Outcome["record"]): Set<string> {
+  return new Set(systemOperations(record).flatMap((each) => (isHit(each) ? each.id : [])));
 }
 
 function hasHits({ record }: Outcome): boolean {

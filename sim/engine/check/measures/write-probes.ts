@@ -37,7 +37,8 @@ const READ_BACK = { msPerKey: 2, limitMs: 5000 };
  * Builds the plan for a second run that repeats each write on a separate key, to find out which writes are lost. Returns null if
  * the system does not support this, or the first run has no writes.
  */
-export function probedPlan({ plan: given, record }: Outcome, system: System): Plan | null {
+export function probedPlan(outcome: Outcome, system: System): Plan | null {
+  const { plan: given, record } = outcome;
   const { durabilityProbe, audit: read } = system.workload;
   if (durabilityProbe === undefined || read === null) return null;
   const plan = withTrafficListed(given, system.workload, { untilMs: given.measuredFromMs ?? 0 });
@@ -84,10 +85,7 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
   const probed = new Set(writes.filter((_, index) => index % stride === 0));
   const keys: string[] = [];
   function addKey(name: string, { key: original }: Operation): string {
-    const key =
-      keyWithSameReplicas(name, original, record) ??
-      keyLedBy(name, system.primaries?.(original, plan) ?? [], plan, system) ??
-      name;
+    const key = probeKey(name, original, outcome, system);
     keys.push(key);
     return key;
   }
@@ -120,34 +118,38 @@ export function probedPlan({ plan: given, record }: Outcome, system: System): Pl
       ...(overwrite === undefined ? [] : [repeated(overwrite, null, key, OVERWRITE + key)]),
     );
   }
-  const thresholds = Object.entries(plan.thresholds ?? {}).filter(
-    ([name]) => !durabilityProbe.capacityLimits.includes(name),
-  );
   // Use the phases as they actually ran, which may be longer than planned, because the repeated operations are timed by that run.
   const { phases } = record.plan;
   return withFinalReads(
-    { ...plan, operations, phases, thresholds: Object.fromEntries(thresholds), nodeOptions: undefined },
+    { ...withoutCapacityLimits(plan, durabilityProbe.capacityLimits), operations, phases },
     keys,
     read,
   );
 }
 
-/** Reconstructs a plan operation from the history, for generated traffic that the plan does not list. */
-function asDrawn(operation: Operation): PlanOperation {
-  const { id, kind, f = kind, key, input } = operation;
-  return { id, client: id.slice(0, id.indexOf("#")), atMs: dueUsOf(operation) / 1000, f, key, input };
+/** Removes the limits on storage, because probes need more keys than the workload. */
+export function withoutCapacityLimits(plan: Plan, limits: readonly string[]): Plan {
+  const thresholds = Object.entries(plan.thresholds ?? {}).filter(([name]) => !limits.includes(name));
+  return { ...plan, thresholds: Object.fromEntries(thresholds), nodeOptions: undefined };
+}
+
+/** Reconstructs a plan operation from the history, which records overlapping and background calls of c1 under names such as c1+1. */
+export function asDrawn(operation: Operation): PlanOperation {
+  const { id, client, kind, f = kind, key, input } = operation;
+  return { id, client: client.replace(/[+#].*/, ""), atMs: dueUsOf(operation) / 1000, f, key, input };
 }
 
 /** The number of probe key names to try. It is enough to find any order of three replicas among five machines. */
 const NAME_TRIES = 400;
 
-function keyWithSameReplicas(name: string, original: string, { owners }: Outcome["record"]): string | null {
-  const replicas = owners(original)?.join();
-  if (replicas === undefined) return null;
-  for (let suffix = 0; suffix < NAME_TRIES; suffix++) {
-    if (owners(`${name}.${suffix}`)?.join() === replicas) return `${name}.${suffix}`;
+/** Returns a key that begins with `name` and has the replicas of `original`, or at least its primary. */
+export function probeKey(name: string, original: string, { plan, record }: Outcome, system: System): string {
+  const replicas = record.owners(original)?.join();
+  const tries = replicas === undefined ? 0 : NAME_TRIES;
+  for (let suffix = 0; suffix < tries; suffix++) {
+    if (record.owners(`${name}.${suffix}`)?.join() === replicas) return `${name}.${suffix}`;
   }
-  return null;
+  return keyLedBy(name, system.primaries?.(original, plan) ?? [], plan, system) ?? name;
 }
 
 /**

@@ -375,6 +375,41 @@ describe("hits", () => {
     });
   });
 
+  test.each([
+    { get: 9, set: 1 },
+    { get: 1, set: 9 },
+  ])(
+    "two of three reads miss a write until its messages arrive after 50 ms, with the mix %j",
+    async (mix) => {
+      const network = { latency: { kind: "constant", delay: "50ms" } };
+      const workload = { clients: 6, rate: "200/s", keys: 20, mix };
+      await expectMeasures(planWith(LOCAL, { cluster: { machines: 3 }, network, workload }), {
+        "t-visibility-0ms": [1 / 3, 0.1],
+        "t-visibility-10ms": [1 / 3, 0.1],
+        "t-visibility-49.9ms": [1 / 3, 0.1],
+        "t-visibility-50.1ms": 1,
+        "t-visibility-100ms": 1,
+        "t-visibility-1000ms": 1,
+      });
+    },
+  );
+
+  test("t-visibility counts from the acknowledgement, so it is 100% at once with overlapping quorums", async () => {
+    const network = { latency: { kind: "constant", delay: "50ms" } };
+    const workload = { clients: 6, rate: "40/s", mix: { get: 1, set: 1 } };
+    for (const policy of ["quorum(read=1,write=3)", "multi-paxos"]) {
+      const plan = planWith(policy, { cluster: { machines: 3 }, network, workload });
+      await expectMeasures(plan, { "t-visibility-0ms": 1 });
+    }
+  });
+
+  test("t-visibility has no evidence without writes, and is 100% if all clients use one replica", async () => {
+    const from = (mix: object): Plan =>
+      planWith(LOCAL, { cluster: { machines: 3 }, workload: even(20, { from: "n1", mix }) });
+    await expectMeasures(from({ get: 1 }), { "t-visibility-0ms": null });
+    await expectMeasures(from({ get: 1, set: 1 }), { "t-visibility-0ms": 1 });
+  });
+
   test("a replica that missed a write is stale until the next write arrives", async () => {
     // Reads are stale from 2,005 to 3,505 ms. The 50 from 3,005 to 3,495 ms are all that come a second after a write.
     const plan = withPartition(writerAndReader(10, [1000, 2000, 3500]), 1900, 2500, "n2");

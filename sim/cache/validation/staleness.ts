@@ -1,3 +1,7 @@
+import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
+import { visibilityMeasure } from "../../engine/check/measures/index.ts";
+import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
+import { scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
@@ -59,4 +63,32 @@ async function countFresh(system: System, k: number): Promise<number> {
   }
   const { record } = await run({ ...plan, operations }, { system, invariants: [] });
   return record.history.filter(({ kind, value }) => kind === "get" && value !== null).length;
+}
+
+/**
+ * Checks the measure t-visibility with N = 3, R = W = 1, and independent delays of 50 to 150 ms between replicas. A write is
+ * acknowledged at once, and a read asks only its own replica. One read in three is at the writer's replica, and the others
+ * find the write if its message has arrived.
+ */
+export async function validateVisibility(system: System): Promise<Comparison[]> {
+  const scenario = scenarioSchema.parse({
+    name: "t-visibility",
+    story: "Reads follow writes.",
+    swarm: false,
+    detours: { share: 0 },
+    network: { latency: { kind: "uniform", min: "50ms", max: "150ms" }, reorder: "100%" },
+    workload: { clients: 3, rate: "200/s", keys: 100, mix: { get: 1, set: 1 } },
+  });
+  const plan = drawPlan(scenario, { seed: 1, system, policy: "quorum(read=1,write=1)", invariants: [] });
+  const outcome = await run(plan, { system, invariants: [] });
+  const findings: Comparison[] = [];
+  for (const ms of [10, 75, 100, 200]) {
+    const { visibility = [] } = await withCompanionRuns(outcome, [visibilityMeasure(ms)], { system });
+    const { visibleCount = 0, probeCount = 0 } = visibility.find(({ afterMs }) => afterMs === ms) ?? {};
+    const published = 1 / 3 + (2 / 3) * Math.min(1, Math.max(0, (ms - 50) / 100));
+    const what = `N=3 R=W=1: a read ${ms} ms after a write returns it`;
+    const share = measuredShare(visibleCount, probeCount);
+    findings.push(judged({ table: "t-visibility", what, published, ...share }));
+  }
+  return findings;
 }
