@@ -6,7 +6,7 @@ import { type CampaignDocument, documentFindings } from "./document/document.ts"
 import type { IsExpected } from "../../engine/registry/expected-violations.ts";
 import { type Finding, rowFindings } from "./findings.ts";
 import { type CampaignReport, rowOf } from "./ledger.ts";
-import { createSchedule } from "./schedule.ts";
+import { casesFirst, createSchedule } from "./schedule.ts";
 
 export interface HuntOptions {
   readonly jobs: readonly Job[];
@@ -37,11 +37,13 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     rows: earlier?.rows ?? [],
     timings: { workers: 0, elapsedMs, rows: busyMs.map((ms) => ({ busyMs: ms })) },
   };
-  const claims = jobs.map(({ scenario, policy, system, firstTurn, weight = scenario.weight }) => {
+  const claims = jobs.map((job) => {
+    const { scenario, policy, system, firstTurn, weight = scenario.weight } = job;
     const row = soFar.rows.find((each) => each.scenario === scenario.name && each.policy === policy);
     return {
       weight,
       firstTurn: row === undefined ? firstTurn : undefined,
+      goesFirst: row === undefined ? casesFirst(job) : undefined,
       needsPolicy: isOfPolicyFile({ policy, system }),
       behaviour: row?.tally.behaviour,
     };

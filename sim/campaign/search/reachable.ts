@@ -1,10 +1,12 @@
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
+import { listCases } from "../../engine/plan/draw/simple-cases.ts";
+import { CASE_FEATURES, caseName } from "../../engine/world/faults/simple-case.ts";
 
 /**
  * The sorted coverage features that a job's runs could reach: the scenario's faults, and the system's hook points and messages
- * that are possible under this policy and scenario.
+ * that are possible under this policy and scenario. The simple cases follow, in the order of their seeds.
  */
 export function reachableIn(
   { scenario, policy }: Pick<Job, "scenario" | "policy">,
@@ -25,7 +27,7 @@ export function reachableIn(
       .filter((name) => (guarantees.reach?.includes(name) ?? true) && isOffered(needs[name]))
       .map((name) => `${kind}/${name}`);
   const ambushes = scenario.faults.filter(({ kind }) => kind === "crash-point");
-  return [
+  const features = [
     ...new Set([
       ...scenario.faults.map(({ kind }) => `fault/${kind}`),
       ...named("detour", scenario.detours.share > 0 ? Object.keys(detours) : []),
@@ -36,4 +38,8 @@ export function reachableIn(
       ...named("crash point", ambushes.length > 0 ? Object.keys(crashpoints) : []),
     ]),
   ].sort();
+  return [
+    ...features,
+    ...listCases(scenario, system, policy).map((each) => CASE_FEATURES.met + caseName(each)),
+  ];
 }

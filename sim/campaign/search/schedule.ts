@@ -195,6 +195,11 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   };
 }
 
+/** Lets a job run its list of simple cases before any random search. Afterwards its weight applies. */
+export function casesFirst({ caseCount }: Job): JobDemand["goesFirst"] {
+  return caseCount === undefined ? undefined : (takenCount) => takenCount < caseCount;
+}
+
 /** Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure its time per seed. */
 function isUrgent({ goesFirst, takenCount, msPerSeed }: JobShare): boolean {
   if (goesFirst === undefined) return false;
@@ -232,7 +237,7 @@ export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () =
       weight,
       firstTurn: job.firstTurn,
       needsPolicy: isOfPolicyFile(job),
-      goesFirst: needsAll ? canEnd : undefined,
+      goesFirst: needsAll ? canEnd : casesFirst(job),
     };
   });
   return createSchedule(claims, sameSeeds(seeds, jobs));

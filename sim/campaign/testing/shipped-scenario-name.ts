@@ -112,6 +112,7 @@ export type ShippedScenarioName =
   | "pipelines-failover"
   | "power-loss"
   | "primary-failover-time"
+  | "protocol-cases"
   | "protocol-crashes"
   | "protocol-failovers"
   | "protocol-laggards"

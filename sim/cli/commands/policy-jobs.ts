@@ -5,6 +5,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { isOfPolicyFile, skipReason, weightForPolicy } from "../../engine/registry/policy-scenarios.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import type { FileJob } from "./campaign-jobs.ts";
+import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 
 /**
  * @param named the scenarios and files that the user has named, which are never skipped
@@ -20,8 +21,11 @@ export function selectPolicyJobs(
     if (!isOfPolicyFile(job)) return job;
     const { scenario, policy, file } = job;
     const isNamed = named.includes(scenario.name) || named.includes(file);
-    const reason = isNamed ? null : skipReason(scenario, findSubject(systems, policy)?.guarantees ?? {});
-    if (reason === null) return { ...job, weight: weightForPolicy(scenario) };
+    const { system = {}, guarantees = {} } = findSubject(systems, policy) ?? {};
+    const reason = isNamed ? null : skipReason(scenario, guarantees);
+    const caseCount = listCases(scenario, system, policy).length;
+    if (reason === null)
+      return { ...job, weight: weightForPolicy(scenario), ...(caseCount > 0 && { caseCount }) };
     left.push({ policy, reason, name: scenario.name });
     return [];
   });
@@ -30,5 +34,6 @@ export function selectPolicyJobs(
     const names = group.map(({ name }) => name).join(", ");
     return visible(`${policy} skips ${counted(group.length, "scenario")}, since ${reason}: ${names}`);
   });
-  return { jobs, skipped };
+  const isListed = ({ caseCount }: FileJob): boolean => caseCount !== undefined;
+  return { jobs: [...jobs.filter(isListed), ...jobs.filter((job) => !isListed(job))], skipped };
 }

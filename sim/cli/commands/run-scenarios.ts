@@ -151,6 +151,11 @@ function jobsOfShard(
   // trial jobs. Otherwise it applies only to the other jobs.
   const choosesPairs = hasSeeds && jobs.every(({ trials }) => trials !== undefined);
   const ofShard = jobs.flatMap((job) => {
+    // Unless the user has chosen the seeds, a list of simple cases runs whole.
+    if (job.caseCount !== undefined && !hasSeeds && flags.fillsBudget !== true) {
+      const seeds = seedsOfShard({ first: 1, last: job.caseCount }, flags.shard ?? { index: 1, count: 1 });
+      return seeds === null ? [] : { ...job, seeds };
+    }
     if (job.trials === undefined) return slice === null ? [] : job;
     const all = pairsOfShard(job.trials, flags.shard);
     if (all === null) return [];

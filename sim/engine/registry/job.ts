@@ -31,6 +31,8 @@ export interface Job extends ScenarioOverrides {
    * wait between two average runs of a job with weight 1.
    */
   readonly firstTurn?: number | undefined;
+  /** How many seeds it takes to run the scenario's list of simple cases. These seeds run before the random search. */
+  readonly caseCount?: number | undefined;
   /** Whether the job's results include coverage of the user's code. */
   readonly reportsCode?: boolean | undefined;
   /** For a scenario that tests pairs of requests for races: the list of pairs. Each seed is the number of one pair. */

@@ -56,9 +56,12 @@ export const planDriver: RunDriver = async (simulation, options) => {
 const POLL_MS = { last: 2000, audit: 50 };
 
 /** @param shiftMs how much later than planned the final reads have begun */
-async function runToEnd({ plan, system, kernel, clients }: Simulation, shiftMs: number): Promise<void> {
+async function runToEnd(
+  { plan, system, kernel, clients, observed }: Simulation,
+  shiftMs: number,
+): Promise<void> {
   const { settleMs, endMs } = plan.phases;
-  const isEarly = hasRule(plan, "ends-after-audit");
+  const isEarly = hasRule(plan, "ends-after-audit") || observed.caseQuorum !== undefined;
   const awaited = plan.operations.filter(({ id, atMs }) =>
     isEarly ? atMs >= settleMs : id === system.workload.endsWith,
   );
@@ -116,7 +119,9 @@ async function runByProgress(
   const runUntilIdle = () => runUntil(kernel, clients.areIdle, Infinity);
 
   const hasQuorumPhase = keepMs !== undefined && system.workload.progress !== undefined;
-  const quorum = hasQuorumPhase ? await runQuorumPhase(simulation, { keepMs, limitMs }) : undefined;
+  const quorum =
+    simulation.observed.caseQuorum ??
+    (hasQuorumPhase ? await runQuorumPhase(simulation, { keepMs, limitMs }) : undefined);
   const healedMs = nowMs();
   clients.release(settleMs, healedMs - healMs, micros(healedMs + endMs - healMs));
   await kernel.run(micros(healedMs + settleMs - healMs));

@@ -69,6 +69,8 @@ export interface Observations {
    */
   readonly atLeader: Map<Fault, Fault>;
   leadership?: RunRecord["leadership"];
+  /** The machines from which a simple case has demanded progress, and the fault that was active. It replaces the quorum phase. */
+  caseQuorum?: { readonly quorum: readonly string[]; readonly kept: Fault | null };
   /** The planned outages and those that `mayCrash` has permitted. Undefined until its first call. */
   outages?: Outage[];
   /** Called when a fault starts or stops, so that the code that drives a run can follow the faults even if tracing is off. */

@@ -18,6 +18,7 @@ import { tapText } from "./tap.ts";
 import { listedWarnings } from "./check-warnings.ts";
 import { lcovText } from "./code-coverage.ts";
 import type { ReportDetails } from "./report-details.ts";
+import { listedCases } from "./simple-cases.ts";
 
 export function renderOutput(
   format: OutputFormat,
@@ -30,11 +31,13 @@ export function renderOutput(
     case "json": {
       const warnings = listedWarnings(document);
       const tested = details?.listedTested(document.rows) ?? [];
+      const simpleCases = listedCases(document.rows);
       return documentText({
         ...document,
         findings: listedFindings(document, comparison),
         ...(warnings.length > 0 && { warnings }),
         ...(tested.length > 0 && { tested }),
+        ...(simpleCases.length > 0 && { simpleCases }),
       });
     }
     case "junit":

@@ -12,6 +12,7 @@ import { listedFindings } from "./outputs.ts";
 import { isFailure, verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
+import { caseTexts, listedCases } from "./simple-cases.ts";
 
 const text = z.string();
 const WARNINGS_MAX = 20;
@@ -32,7 +33,11 @@ export const runResultSchema = z
       .enum(["ok", "failed", "partial"])
       .describe("partial: the campaign was stopped early, and nothing had failed."),
     summary: text,
-    tested: z.array(text).describe("For services: what worked, and which kinds of bugs were looked for."),
+    tested: z
+      .array(text)
+      .describe(
+        "For services: what worked, and which kinds of bugs were looked for. For policies: a complete list of simple cases.",
+      ),
     notTested: z.array(text).describe("What the verdict says nothing about."),
     evidence: z
       .array(evidenceSchema.extend({ subject: text }))
@@ -77,14 +82,24 @@ export function runResult(
       .slice(0, 1)
       .map(({ example }) => `${scenario} tested nothing: ${example}`),
   );
+  const cases = listedCases(rows);
+  const openCases = caseTexts(
+    cases.filter(({ ranCount, caseCount }) => ranCount < caseCount),
+    true,
+  );
   const evidence = Array.from(evidenceBySubject(rows), ([subject, sum]) => ({ subject, ...sum }));
   return {
     kind: "cache-sim-run",
     version: 1,
     verdict: isFailure(document, comparison) ? "failed" : isComplete ? "ok" : "partial",
     summary: verdictText(document, comparison),
-    tested: lines.filter((line) => !isGap(line)),
-    notTested: [...new Set([...lines.filter(isGap), ...notes, ...untested, ...campaignWarnings(rows)])],
+    tested: [
+      ...lines.filter((line) => !isGap(line)),
+      ...caseTexts(cases, true).filter((each) => !openCases.includes(each)),
+    ],
+    notTested: [
+      ...new Set([...lines.filter(isGap), ...notes, ...untested, ...openCases, ...campaignWarnings(rows)]),
+    ],
     ...(evidence.length > 0 && { evidence }),
     findings: listedFindings(document, comparison).map((finding) => {
       const { id, kind, isKnown, scenarios, routes = [] } = finding;

@@ -48,6 +48,7 @@ export interface CampaignDocument {
   readonly findings?: readonly ListedFinding[];
   readonly warnings?: readonly ListedWarning[];
   readonly tested?: readonly ListedTested[];
+  readonly simpleCases?: readonly ListedCases[];
   /** The figures that depend on the computer and its load. */
   readonly timings: {
     readonly workers: number;
@@ -100,6 +101,17 @@ export type ListedWarning = Pick<
   ListedFinding,
   "name" | "policy" | "summary" | "seedCount" | "scenario" | "seed" | "replay" | "diagnosis"
 >;
+
+/** How many of a policy's simple cases ran. A case counts only if its fault met its role and its moment. */
+export interface ListedCases {
+  readonly policy: string;
+  readonly caseCount: number;
+  readonly ranCount: number;
+  readonly notRun: readonly string[];
+  readonly notSetUp: readonly string[];
+  /** The kinds of messages that appeared only during a fault, and were lost. */
+  readonly lostMessages: readonly string[];
+}
 
 /** A summary of what a campaign tested in a system of services, or in one of its variants. */
 export interface ListedTested {

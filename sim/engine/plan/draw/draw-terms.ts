@@ -9,6 +9,7 @@ import type { Fault } from "../../world/faults/index.ts";
 import { drawOrder, isTerm, LINGER_MS, type TermFault, type TermSpec } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import { type TermCall, drawPatterns, type KeyRotation, type TermSession } from "./term-patterns.ts";
+import { caseName, type SimpleCase } from "../../world/faults/simple-case.ts";
 
 /**
  * The number of leader terms at the end of a plan that read all keys back. A write that only some replicas have lost is noticed
@@ -103,6 +104,22 @@ export function drawTerms(
       };
     });
   }
+}
+
+/** Replaces the plan's terms by the simple cases of this seed. Consecutive seeds go through the list, and then start again. */
+export function drawCases(
+  { workload }: Scenario,
+  faults: Fault[],
+  cases: readonly SimpleCase[],
+  seed: number,
+): Pick<Plan, "faults" | "clients" | "operations"> {
+  const key = workload.keys[0] as string;
+  const terms = faults.filter(isTerm).map(({ kind, startMs, endMs, order, waitMs }, index, all) => {
+    const listed = cases.at(((seed - 1) * all.length + index) % cases.length) as SimpleCase;
+    const fields = { kind, startMs, endMs, id: `t${index + 1}`, key, order, waitMs, lingerMs: LINGER_MS };
+    return { ...fields, case: listed, story: caseName(listed) };
+  });
+  return { faults: terms, clients: [], operations: [] };
 }
 
 function createKeys(all: readonly string[]): KeyRotation {

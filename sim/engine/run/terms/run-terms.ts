@@ -8,6 +8,7 @@ import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import { cutLink, Leaders } from "./leaders.ts";
 import { ElectionTimeout } from "./patience.ts";
+import { CaseRun } from "./run-case.ts";
 import { TermStage } from "./stage.ts";
 
 /** Between two terms, all links are cut for this long, so that the messages in flight are lost. */
@@ -38,6 +39,8 @@ export function runTerms(simulation: Simulation): () => boolean {
   function next(): void {
     const fault = progress.remaining.shift();
     if (fault === undefined) hasEnded = true;
+    else if (fault.case !== undefined)
+      new CaseRun(simulation, fault, fault.case, progress.leaders).schedule(next);
     else new Term(simulation, fault, progress, next).schedule();
   }
   next();

@@ -10,7 +10,7 @@ import type { Roles } from "./leaders.ts";
  * The pause between a response and the client's next call. Without it, most checkers would treat the two operations as
  * concurrent, and excuse a stale read.
  */
-const TURNAROUND_MS = 0.001;
+export const TURNAROUND_MS = 0.001;
 
 /**
  * Holds the timers and listeners of one stage of a leader term. Each callback runs as a separate event, and none runs after

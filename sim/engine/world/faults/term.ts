@@ -7,6 +7,7 @@ import type { Draw } from "../../kernel/draw.ts";
 import { countRangeBetween, duration, share } from "../quantities/quantity.ts";
 import { type FieldProblem, machineName, millis, type ValuesOf } from "./fault-kind.ts";
 import { defineFault } from "./define-fault.ts";
+import { simpleCaseSchema } from "./simple-case.ts";
 
 export const MESSAGES_MAX = 1000;
 const termId = z.string().min(1).max(64);
@@ -88,6 +89,12 @@ const specShape = {
     ),
   crashes: share.prefault("40%").describe("The share of terms at whose end machines lose power."),
   wait: duration.prefault("15s").describe("The longest wait for an election."),
+  simpleCases: z
+    .boolean()
+    .optional()
+    .describe(
+      "Each term runs the next of the policy's simple cases, in place of a sequence: one fault hits one role at one moment. The scenario may have no other faults, and no membership changes.",
+    ),
 };
 
 /** Leaders are known only during the run, so `sim/engine/run/terms` injects this fault. */
@@ -135,6 +142,11 @@ export const term = defineFault({
     crashes: z.array(machineName).optional(),
     /** The machines in these roles keep their power, even if `crashes` names them. */
     spares: z.array(role).optional(),
+    /**
+     * Runs a simple case in place of an election. The case sends its own operations on `key`, and is idle for `lingerMs` if its
+     * moment is `idle`. The other optional fields have no effect.
+     */
+    case: simpleCaseSchema.optional(),
     /** A description of what happened, for the run's report. It has no effect on the run. */
     story: z.string().optional(),
   },
@@ -169,3 +181,6 @@ export const term = defineFault({
 export type TermFault = z.infer<typeof term.faultSchema>;
 
 export type TermSpec = ValuesOf<typeof specShape>;
+
+export const asksForCases = (spec: { readonly kind: string; readonly simpleCases?: unknown }): boolean =>
+  spec.kind === "term" && spec.simpleCases === true;

@@ -1,0 +1,81 @@
+import { expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
+import { caseTexts, listedCases } from "../../../sim/campaign/report/campaign/simple-cases.ts";
+import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
+import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
+import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import type { SubjectGuarantees } from "../../../sim/engine/contract/system.ts";
+import { listCases } from "../../../sim/engine/plan/draw/simple-cases.ts";
+import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
+import { caseName } from "../../../sim/engine/world/faults/simple-case.ts";
+import { isTerm } from "../../../sim/engine/world/faults/term.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
+
+const scenario = loadedScenario("protocol-cases");
+
+function casesOf(declared: Partial<SubjectGuarantees>) {
+  return listCases(scenario, { policies: [{ name: "p", summary: "", promises: [], ...declared }] }, "p");
+}
+
+// Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost messages.
+test.each<[Partial<SubjectGuarantees>, number]>([
+  [{}, 3 * 11 * 3 + 2 * 7],
+  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7],
+  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6],
+  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6],
+  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4],
+])("a policy that declares %j has %i different simple cases", (declared, count) => {
+  const names = casesOf(declared).map(caseName);
+  expect([names.length, new Set(names).size]).toEqual([count, count]);
+});
+
+test("a scenario that does not ask for simple cases has none", () => {
+  expect(listCases(loadedScenario("protocol-terms"), cacheSystem, "abd")).toEqual([]);
+});
+
+test("seed N runs the N-th case, and the list starts again after the last", () => {
+  const cases = listCases(scenario, cacheSystem, "abd");
+  const drawn = (seed: number) =>
+    preparePlan(scenario, { seed, system: cacheSystem, policy: "abd", invariants: [] })
+      .faults.filter(isTerm)
+      .map((term) => term.case);
+  expect(cases[0]).toEqual({ role: "leader", fault: "isolated", moment: "acknowledged" });
+  expect([1, 7, 113, 114].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[112]], [cases[0]]]);
+});
+
+test("under a time budget, every case runs before a scenario with a far higher weight", () => {
+  const jobs = [
+    { scenario, policy: "abd", weight: 1000 },
+    { scenario, policy: "abd", weight: 1, caseCount: 5 },
+  ];
+  const schedule = shareBudget(jobs, { first: 1, last: 100 }, () => 60_000);
+  const order = Array.from({ length: 6 }, () => {
+    const { jobIndex = -1 } = schedule.next().value ?? {};
+    schedule.add(jobIndex, { tally: { ...emptyTally, seedCount: 1 }, busyMs: 50 } as never);
+    return jobIndex;
+  });
+  expect(order).toEqual([1, 1, 1, 1, 1, 0]);
+});
+
+test("the report counts against the whole list, and names the cases that did not run or were not set up", () => {
+  const features = ["case-lost/vote", "case-unmet/a", "case-unmet/b", "case/a"].map((name) => [name, 1]);
+  const row = {
+    policy: "abd",
+    reachable: ["fault/term", ...Array.from("abcdef", (name) => `case/${name}`)],
+    tally: { behaviour: { features } },
+  } as unknown as DocumentRow;
+  const listed = listedCases([row]);
+  expect(listed).toEqual([
+    {
+      policy: "abd",
+      caseCount: 6,
+      ranCount: 1,
+      notRun: ["c", "d", "e", "f"],
+      notSetUp: ["b"],
+      lostMessages: ["vote"],
+    },
+  ]);
+  expect(caseTexts(listed, false)).toEqual([
+    "Simple cases under abd: 1 of 6 ran. Not run: c; d; e; and 1 more (see --full). Could not be set up: b.",
+  ]);
+});

@@ -1,0 +1,71 @@
+import { pathToFileURL } from "node:url";
+import { assert, expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
+import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
+import { explain } from "../../../sim/campaign/explain/explain.ts";
+import type { System } from "../../../sim/engine/contract/system.ts";
+import { listCases } from "../../../sim/engine/plan/draw/simple-cases.ts";
+import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
+import { run } from "../../../sim/engine/run/run.ts";
+import { shrink } from "../../../sim/engine/shrink/shrink.ts";
+import { caseName } from "../../../sim/engine/world/faults/simple-case.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
+
+const FILE = "./read-leases.mjs";
+const scenario = loadedScenario("protocol-cases");
+const names = ["linearizable", "operations-end"];
+const invariants = knownInvariants.filter(({ name }) => names.includes(name));
+const { createPolicy } = (await import(pathToFileURL("test/fixtures/protocols/read-leases.mjs").href)) as {
+  createPolicy: (bug?: string) => object;
+};
+
+const systemWith = (bug?: string) => cacheSystem.withPolicy?.(FILE, { policy: createPolicy(bug) }) as System;
+
+function planOfCase(system: System, policy: string, name: string) {
+  const seed = listCases(scenario, system, policy).map(caseName).indexOf(name) + 1;
+  assert(seed > 0, `no case is called "${name}"`);
+  return preparePlan(scenario, { seed, system, policy, invariants: names });
+}
+
+const runCase = (system: System, policy: string, name: string) =>
+  run(planOfCase(system, policy, name), { system, invariants });
+
+test.each([
+  ["wall-clock-lease", "a follower has its clock set back while idle", "linearizable"],
+  ["serves-uncommitted", "a follower is cut off just after an acknowledgement", "linearizable"],
+  ["removal-not-repeated", "a follower is cut off and messages are lost", "operations-end"],
+])(
+  "the bug %s fails the case in which %s, and the correct policy passes it",
+  async (bug, name, invariant) => {
+    const [faulty, correct] = [
+      await runCase(systemWith(bug), FILE, name),
+      await runCase(systemWith(), FILE, name),
+    ];
+    expect([...new Set(faulty.violations.map((each) => each.invariant))]).toEqual([invariant]);
+    expect(correct.violations).toEqual([]);
+    expect(correct.behaviour.features).toContain(`case/${name}`);
+  },
+);
+
+test("only the kinds of messages that the fault causes are lost", async () => {
+  const { behaviour } = await runCase(systemWith(), FILE, "a follower is cut off and messages are lost");
+  expect(behaviour.features.filter((each) => each.startsWith("case-lost/"))).toEqual([
+    "case-lost/remove",
+    "case-lost/removed",
+  ]);
+});
+
+test("a case of the leader is not counted for a policy without leaders", async () => {
+  const name = "the leader is cut off while idle";
+  const { behaviour } = await runCase(cacheSystem, "abd", name);
+  expect(behaviour.features.filter((each) => each.startsWith("case"))).toEqual([`case-unmet/${name}`]);
+});
+
+test("a failing case can be shrunk, and its explanation names the case", async () => {
+  const [system, name] = [systemWith("wall-clock-lease"), "a follower has its clock set back while idle"];
+  const registry = { systems: [system], invariants };
+  const shrunk = await shrink(planOfCase(system, FILE, name), { registry, candidatesMax: 20 });
+  assert(shrunk.kind === "shrunk");
+  const explained = await explain(shrunk.plan, { registry, runs: 1 });
+  expect(JSON.stringify(explained?.story)).toContain(name);
+});
