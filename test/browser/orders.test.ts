@@ -82,39 +82,42 @@ function violatedKeys({ outcome }: Replay): ReadonlySet<string> {
 describeInBrowser("the order of one key's operations, as the page shows it", () => {
   const browser = useBrowser();
 
-  test.each(plans)("agrees with the linearizability checker: %s", async (name, plan) => {
-    if (system === undefined) throw new Error("there is no system");
-    const replayed = await replay(plan(), { system, invariants });
-    const { page } = await browser.open(
-      htmlPage(replayed, { command: "", whyExpected: () => null, writer: { code: "", node: "" } }),
-    );
-    const { history } = replayed.outcome.record;
-    // A touch that found nothing, for one, is a read: see `asRegister`.
-    const byId = new Map([...byKey(history).values()].flat().map((operation) => [operation.id, operation]));
-    const violated = violatedKeys(replayed);
-    if (name.endsWith("policy naive")) expect(violated.size).toBeGreaterThan(0);
-    for (const key of new Set(history.map((operation) => operation.key))) {
-      const { verdict, points, numbers, blocked } = await shownOrder(page, key);
-      const order = points.map((id) => byId.get(id)).filter((operation) => operation !== undefined);
-      expect(numbers).toEqual(numbers.map((_number, place) => place + 1));
-      expect(playInOrder(order), key).not.toBeNull();
-      // The checker, which searches nothing, and the search say the same.
-      expect(verdict.startsWith("Not linearizable"), key).toBe(violated.has(key));
-      if (!violated.has(key)) {
-        expect(blocked).toEqual([]);
-        continue;
-      }
-      expect(blocked.length).toBeGreaterThan(0);
-      for (const id of blocked) {
-        expect(points).not.toContain(id);
-        expect(playInOrder([...order, byId.get(id) as Operation]), id).toBeNull();
-      }
-      // What the certificate proves impossible together is not all in the order.
-      const proof = replayed.outcome.violations.find(
-        (violation) => violation.invariant === "linearizable" && violation.key === key,
+  test.each(plans)(
+    "the order of operations shown on the HTML report agrees with the linearizability checker: %s",
+    async (name, plan) => {
+      if (system === undefined) throw new Error("there is no system");
+      const replayed = await replay(plan(), { system, invariants });
+      const { page } = await browser.open(
+        htmlPage(replayed, { command: "", whyExpected: () => null, writer: { code: "", node: "" } }),
       );
-      const missing = proof?.operations.filter(({ id }) => !points.includes(id)) ?? [];
-      expect(missing.length, key).toBeGreaterThan(0);
-    }
-  });
+      const { history } = replayed.outcome.record;
+      // A touch that found nothing, for one, is a read: see `asRegister`.
+      const byId = new Map([...byKey(history).values()].flat().map((operation) => [operation.id, operation]));
+      const violated = violatedKeys(replayed);
+      if (name.endsWith("policy naive")) expect(violated.size).toBeGreaterThan(0);
+      for (const key of new Set(history.map((operation) => operation.key))) {
+        const { verdict, points, numbers, blocked } = await shownOrder(page, key);
+        const order = points.map((id) => byId.get(id)).filter((operation) => operation !== undefined);
+        expect(numbers).toEqual(numbers.map((_number, place) => place + 1));
+        expect(playInOrder(order), key).not.toBeNull();
+        // The checker, which searches nothing, and the search say the same.
+        expect(verdict.startsWith("Not linearizable"), key).toBe(violated.has(key));
+        if (!violated.has(key)) {
+          expect(blocked).toEqual([]);
+          continue;
+        }
+        expect(blocked.length).toBeGreaterThan(0);
+        for (const id of blocked) {
+          expect(points).not.toContain(id);
+          expect(playInOrder([...order, byId.get(id) as Operation]), id).toBeNull();
+        }
+        // What the certificate proves impossible together is not all in the order.
+        const proof = replayed.outcome.violations.find(
+          (violation) => violation.invariant === "linearizable" && violation.key === key,
+        );
+        const missing = proof?.operations.filter(({ id }) => !points.includes(id)) ?? [];
+        expect(missing.length, key).toBeGreaterThan(0);
+      }
+    },
+  );
 });

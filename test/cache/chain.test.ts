@@ -52,7 +52,7 @@ test("a write goes from the head to the tail, which acknowledges it and answers 
   ]);
 });
 
-test("with CRAQ every replica serves a clean record, and queries the tail for a dirty record", async () => {
+test("with CRAQ any replica answers a read itself, but asks the chain's tail while a write is pending", async () => {
   const { at, ended, sent, cutOff } = await cluster(1);
   await ended(at(HEAD).set("k", "clean"));
   sent.length = 0;

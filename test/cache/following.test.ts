@@ -103,7 +103,7 @@ describe("a followChanges listener", () => {
 });
 
 test.each(["abd", "quorum"])(
-  "a change notification for a touch names the touching operation, not the earlier load (%s)",
+  "the change notification for a touch carries the touch's operation id, not that of the earlier getOrLoad (%s)",
   async (policy) => {
     await cluster.stop();
     cluster = createCluster(3, { policy: policyNamed(policy) });

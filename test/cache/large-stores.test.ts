@@ -86,7 +86,7 @@ test("expired values and those of a cleared namespace are not counted, and then 
   expect(await cluster.await(users.get("new"))).toBe(1);
 });
 
-test("the fast path that drops all keys returns false on a node with peers", async () => {
+test("a node with peers refuses the shortcut of dropping all its keys locally", async () => {
   const { cluster, node } = await filled(3);
   expect(await cluster.await(dropAllOf(node)?.([undefined]) as Promise<boolean>)).toBe(false);
 });

@@ -56,7 +56,7 @@ describe("single flight", () => {
     expect(cache.getStats()).toMatchObject({ loading: { loads: 1, loadErrors: 0 } });
   });
 
-  test("a loader that ends at once runs once, even for a caller whose lookup ends after the load", async () => {
+  test("ten concurrent callers run an instant loader only once, and all get the same result", async () => {
     const cache = start();
     let calls = 0;
     const callers = Array.from({ length: 10 }, () => cache.lookupOrLoad("k", () => ++calls));

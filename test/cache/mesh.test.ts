@@ -104,7 +104,7 @@ describe("the connection mesh between nodes", () => {
   });
 
   test.each([true, false])(
-    "detects the crash of a peer with another source address only if it advertises its own: %s",
+    "marks a crashed peer that connected from another IP as gone only if it advertised its listening address: %s",
     async (advertises) => {
       const a = await start(1);
       const b = await start(2, { calls: ["10.0.0.1"], source: "10.0.0.9", advertises });

@@ -242,7 +242,7 @@ test("near-cache copies of expired values free their capacity, on the replicas t
   }
 });
 
-test("near-cache copies of evicted values free their capacity on the replicas", async () => {
+test("a node can keep making near-cache copies after the replicas have evicted the earlier values", async () => {
   const limits = { recordsMax: 3, stubsMax: 100 };
   cluster = createCluster(5, { replication: 3, eviction: "lru", limits, nearCopies: {} });
   const placement = createPlacement({ nodes: names, replication: 3 });

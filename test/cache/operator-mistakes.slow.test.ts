@@ -203,7 +203,7 @@ describe("an older copy of a node's own disk", () => {
     expect(machine(2).problems).toMatchObject([{ code: "outdated-log" }]);
   });
 
-  test("is not falsely detected after ordinary crashes", async () => {
+  test("is not suspected after ordinary crashes, so nodes keep their data", async () => {
     await run(THREE);
     for (const crashed of [[1], [2, 3], THREE]) {
       await write(1, String(crashed));
@@ -331,26 +331,35 @@ describe("in-memory nodes that restart under new names", () => {
 });
 
 describe("readiness", () => {
-  test.each(POLICIES)("matches whether reads succeed after two disks are wiped (%s)", async (policy) => {
-    shared = { ...shared, policy };
-    await run(THREE);
-    const whyNotReady = watchReadiness(cache(1));
-    await machines.pass(3000);
-    const logBytes = copyOf(1).bytes.length;
-    await machines.pass(7000);
-    expect([whyNotReady(), copyOf(1).bytes.length, cache(1).getStats().misses]).toEqual([null, logBytes, 0]);
-    kill([2, 3]);
-    for (const number of [2, 3]) disks?.delete(number);
-    start([2, 3]);
-    await machines.pass(11_000);
-    const reason = whyNotReady();
-    const reads = await done(
-      Promise.allSettled(Array.from({ length: 12 }, (_, key) => cache(1).get(`k${key}`))),
-    );
-    const isServing = reads.some(({ status }) => status === "fulfilled");
-    expect(isServing).toBe(policy === "async-primary");
-    expect(reason).toEqual(isServing ? null : expect.stringContaining("cannot serve requests: a test read"));
-  });
+  test.each(POLICIES)(
+    "is reported exactly when reads succeed, after two of three disks are wiped (%s)",
+    async (policy) => {
+      shared = { ...shared, policy };
+      await run(THREE);
+      const whyNotReady = watchReadiness(cache(1));
+      await machines.pass(3000);
+      const logBytes = copyOf(1).bytes.length;
+      await machines.pass(7000);
+      expect([whyNotReady(), copyOf(1).bytes.length, cache(1).getStats().misses]).toEqual([
+        null,
+        logBytes,
+        0,
+      ]);
+      kill([2, 3]);
+      for (const number of [2, 3]) disks?.delete(number);
+      start([2, 3]);
+      await machines.pass(11_000);
+      const reason = whyNotReady();
+      const reads = await done(
+        Promise.allSettled(Array.from({ length: 12 }, (_, key) => cache(1).get(`k${key}`))),
+      );
+      const isServing = reads.some(({ status }) => status === "fulfilled");
+      expect(isServing).toBe(policy === "async-primary");
+      expect(reason).toEqual(
+        isServing ? null : expect.stringContaining("cannot serve requests: a test read"),
+      );
+    },
+  );
 
   test.each(POLICIES)(
     "is lost only by the node that drops the old secret too early in a rotation (%s)",
@@ -386,7 +395,7 @@ describe("readiness", () => {
     expect(await machines.until(() => reasons.every((why) => why() === null), 6000)).toBe(true);
   });
 
-  test("is kept when an impostor replaces a stopped member, but is lost at once without a majority", async () => {
+  test("survives one of three members being replaced by a node with a wrong secret, but not a second member stopping", async () => {
     await run(THREE);
     const [first, second] = [watchReadiness(cache(1)), watchReadiness(cache(2))];
     await machines.pass(4000);

@@ -169,7 +169,7 @@ describe("after a loader has failed", () => {
     expect(calls()).toBe(5);
   });
 
-  test("pauseMs still applies after the namespace is cleared and during a partition", async () => {
+  test("the loader is not called again within pauseMs, even after the namespace is cleared or the node is partitioned", async () => {
     const part = start().namespace("part");
     const { calls, load } = source();
     const options = { pauseMs: 10_000 };

@@ -264,7 +264,7 @@ describe("a paxos acceptor's promise table", () => {
     expect(promises.obstacle("k", ballot(6))).toBeNull();
   });
 
-  test("judges a stored key by its own record, not by the ballots of other keys' dropped records", () => {
+  test("accepts a low ballot for a key that it stores, even if other keys' dropped records had higher ballots", () => {
     const { promises, hold } = start(100);
     expect(promises.obstacle("k", ballot(100))).toBe(100);
     expect(promises.lowest("k")).toBe(100);

@@ -49,7 +49,7 @@ function createHost() {
   };
 }
 
-test("a pull whose records are stored after a membership change does not count as complete", () => {
+test("fetching a peer's records does not count as complete if membership changes before they are stored", () => {
   const { host, notePulled, answer, keep, move } = createHost();
   const onEnd = vi.fn<() => void>();
   createPulls(host).beginAnew("n2", onEnd);

@@ -125,7 +125,7 @@ describe("a snapshot", () => {
   });
 
   test.each(soundPolicies)(
-    "does not restore a key whose tombstone was dropped when imported through a non-replica (%s)",
+    "imported through a non-replica does not bring back a deleted key, even after its tombstone is purged (%s)",
     async (name) => {
       const cluster = start(
         { policy: policyNamed(name), timing: { graceMs: 1000, expiryMs: 100, repairMs: 60_000 } },

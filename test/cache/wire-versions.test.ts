@@ -125,7 +125,7 @@ describe("nodes of different releases", () => {
   });
 });
 
-test("agree on a newer wire version after one rejects a version that is too old", async () => {
+test("two nodes switch to wire version 3 after one of them rejects a frame in version 2", async () => {
   const { versions, rejected } = start({ n1: "second", n2: "third" });
   await write("n1", "a");
   expect(versions("n1>n2")).toEqual([2, 3]);
@@ -133,7 +133,7 @@ test("agree on a newer wire version after one rejects a version that is too old"
   expect(cluster.node("n2").getAuditLog({ type: "cache.node.incompatible" })).toEqual([]);
 });
 
-test("a release that knows only wire version 2 reads the same epoch from newer releases' frames", async () => {
+test("frames from newer releases start with a version 2 header, from which an old release can read the epoch", async () => {
   cluster = createCluster(1);
   const ping: Message = { type: "ping", incarnation: 1, request: 1 };
   for (const formats of [[two], [two, three], [two, three, four]]) {

@@ -22,7 +22,7 @@ function examine(base: Fails, change: Fails, timeMsMax = 0): Promise<string | nu
 
 const [never, always]: [Fails, Fails] = [() => false, () => true];
 
-test("reports a new bug if 100 variations with new seeds fail only with the change", async () => {
+test("a code change is blamed for a new bug if 100 of 200 variations of a plan fail with it and none without it", async () => {
   expect(await examine(never, (number) => number % 2 === 0)).toBe(
     "seed 1 shows a new bug: of 200 variations of its shrunk plan, 100 fail with the change and none on the base",
   );
@@ -37,7 +37,7 @@ test.each<[string, Fails, Fails]>([
   expect(await examine(base, change)).toBeNull();
 });
 
-test("does not shrink into a plan that the base fails too", async () => {
+test("a new bug is still blamed on the code change when a smaller plan would hit an old bug too", async () => {
   const hasKnownBug: Fails = (_, { operations }) => operations.length < 5;
   expect(await examine(hasKnownBug, always, Infinity)).toContain("shows a new bug");
 });

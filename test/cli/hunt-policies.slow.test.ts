@@ -27,7 +27,7 @@ const FORMER = [
 ];
 
 test.each(FORMER.slice(0, amount(1, 3)))(
-  "a hunt resumes with %j, the default of an earlier release",
+  "a resumed hunt keeps testing the policies %j, which were the default when an earlier release started it",
   async (policies) => {
     const folder = emptyFolder();
     await hunted(folder, policies);

@@ -77,32 +77,35 @@ test("init asks for an account, keeps its name and password out of the file, and
   expect(statSync(join(cwd, ".cache-sim/shop.env")).mode & 0o077).toBe(0);
 });
 
-test.runIf(isFull)("init rejects a wrong account, and adds to an edited file only with --write", async () => {
-  const { cwd, init, text, edit } = withAccount();
-  await init();
-  expect(await init("--account", "ann@shop.example:wrong-9Secret")).toMatchObject({
-    code: 1,
-    isWritten: false,
-  });
-  await init("--account", `ann@shop.example:${PASSWORD}`);
+test.runIf(isFull)(
+  "init fails on a wrong --account password, and updates a hand-edited system file only with --write",
+  async () => {
+    const { cwd, init, text, edit } = withAccount();
+    await init();
+    expect(await init("--account", "ann@shop.example:wrong-9Secret")).toMatchObject({
+      code: 1,
+      isWritten: false,
+    });
+    await init("--account", `ann@shop.example:${PASSWORD}`);
 
-  edit('"GET /notes": null,', "");
-  // As an editor on Windows saves it.
-  writeFileSync(join(cwd, "shop.sim.ts"), `\uFEFF${text().replaceAll("\n", "\r\n")}`);
-  const edited = text();
-  const shown = await init();
-  expect(shown).toMatchObject({ isWritten: false, next: "npx cache-sim init --write" });
-  expect(shown.changes).toEqual([{ action: "add", place: "operations.GET /notes", code: "null" }]);
-  expect(text()).toBe(edited);
-  expect(await init("--write")).toMatchObject({ code: 0, isWritten: true });
-  expect(text()).toContain('"GET /notes": null');
-  expect(text()).toMatch(/^\uFEFF(?:.*\r\n)+$/);
+    edit('"GET /notes": null,', "");
+    // As an editor on Windows saves it.
+    writeFileSync(join(cwd, "shop.sim.ts"), `\uFEFF${text().replaceAll("\n", "\r\n")}`);
+    const edited = text();
+    const shown = await init();
+    expect(shown).toMatchObject({ isWritten: false, next: "npx cache-sim init --write" });
+    expect(shown.changes).toEqual([{ action: "add", place: "operations.GET /notes", code: "null" }]);
+    expect(text()).toBe(edited);
+    expect(await init("--write")).toMatchObject({ code: 0, isWritten: true });
+    expect(text()).toContain('"GET /notes": null');
+    expect(text()).toMatch(/^\uFEFF(?:.*\r\n)+$/);
 
-  edit("secretAnswers.LOGIN_USER", '"bob@shop.example"');
-  const refused = await init("--write");
-  expect(refused).toMatchObject({ code: 1, status: "blocked", changes: [] });
-  expect(refused.question?.problem).toContain("login failed");
-});
+    edit("secretAnswers.LOGIN_USER", '"bob@shop.example"');
+    const refused = await init("--write");
+    expect(refused).toMatchObject({ code: 1, status: "blocked", changes: [] });
+    expect(refused.question?.problem).toContain("login failed");
+  },
+);
 
 test.runIf(isFull)(
   "init resumes with a given variable and header after a failed start, and hides their values",
@@ -412,7 +415,7 @@ test("the published init.schema.json matches the schema of init's JSON result", 
   );
 });
 
-test("init prefers a validator to the OpenAPI schema, infers an id's source, and keeps both on rerun", async () => {
+test("init takes a body's shape from zod rather than OpenAPI, finds the route that creates an id, and keeps both on a rerun", async () => {
   const post = { requestBody: { content: { "application/json": { schema: { type: "object" } } } } };
   const { init, text } = project({
     "openapi.json": { openapi: "3.0.0", paths: { "/neu": { post }, "/weg/{nr}": { delete: {} } } },

@@ -12,7 +12,7 @@ test.each([
   ["run", "--policy", "abd", "--policy", "paxos", "--workers", "1"],
   ["plan", "--policy", "abd"],
 ])(
-  "%s warns once that the fault budget excludes a rolling restart with a long grace period",
+  "%s warns once when a rolling restart is too slow to fit the limit on simultaneous faults",
   async (command, ...flags) => {
     const { code, stderr } = await cli([command, scenario, "--seed", "1", ...flags], { cwd: emptyFolder() });
     expect(code).toBe(0);

@@ -11,6 +11,6 @@ test.each(["--seeds 200", "calm --seeds=200 --workers 1"])(
 );
 
 test.each(["--seed 200", "--seeds 1", "--seeds 200..200", "--seeds random:200", "--workers 200"])(
-  "%s prints no hint about seed counts",
+  "%s does not trigger the hint that --seeds with one number runs only one seed",
   (words) => expect(oneSeedRemark(words.split(" "))).toEqual([]),
 );

@@ -35,7 +35,7 @@ describe("a campaign", () => {
   });
 
   test.runIf(isFull)(
-    "notes when a row did not use its policy, skipped its operations or injected no fault",
+    "marks a result as untested if its policy was not used or all operations were skipped, and notes a lack of faults",
     async () => {
       const args = ["--policy", "naive", "--seed", "1", "--workers", "1"];
       const { code, stdout } = await cli(["run", "edges", "drawn-clusters", "bridge", ...args, "--full"]);

@@ -51,7 +51,7 @@ faults: []
 phases: { safety: 1s, settle: 500ms, audit: 1200ms }
 `;
 
-test("merge is inconclusive with no time budget, and with one finds a new bug by varying a seed", async () => {
+test("merge --base is undecided without time to compare builds, and reports a new bug when given ten minutes", async () => {
   const folder = writeProject({
     "base/policy.mjs": policy("false"),
     "head/.git/HEAD": "",

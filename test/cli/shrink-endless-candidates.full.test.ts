@@ -32,7 +32,7 @@ test.each([
   expect(stdout).toMatch(/^written to /m);
 });
 
-test("Ctrl-C ends a smaller plan that loops for ever, and prints the best plan so far", async () => {
+test("Ctrl-C stops shrink while a candidate plan is in an infinite loop, and prints the smallest plan so far", async () => {
   let isSent = false;
   const { code, stdout } = await withHarm('console.log("looping"); for (;;);', SHRINK, {
     onOutput(child, printed) {

@@ -32,7 +32,7 @@ test.runIf(isFull)(
 );
 
 test.runIf(isFull)(
-  "idle MongoDB causes under a tenth of the events that it does without the idle-sleep rule",
+  "with the idle-sleep rule, an idle MongoDB causes over ten times fewer simulation events",
   async () => {
     const call = { f: "heartbeats", seconds: 60 };
     const outcome = defined((await callTwice(FILE, call)).first.outcome);

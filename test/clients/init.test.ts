@@ -122,7 +122,7 @@ test("init shows the error behind a 500, even without a stack, and suggests a Po
 });
 
 test.runIf(isFull)(
-  "a second init replaces its unedited stub with the OpenAPI document that a package serves",
+  "a second init replaces its placeholder system file, if unedited, with one that uses the served OpenAPI document",
   async () => {
     const cwd = projectOf({
       "package.json": { name: "shop" },

@@ -25,7 +25,7 @@ describe("the name of a fuzzer", () => {
     expect(fuzzers.size).toBe(208);
   });
 
-  test("selects the fuzzer that an edge operation runs, and appears in its violation", async () => {
+  test("in a plan selects the fuzzer to run, and appears in the violation if that fuzzer fails", async () => {
     vi.spyOn(NAMED_FUZZERS, "takeovers").mockReturnValue("nobody leads");
     const { violations } = await outcomeOf(planWith("takeovers"), () => ({}));
     expect(JSON.stringify(violations)).toContain("nobody leads (edge check takeovers)");

@@ -14,7 +14,7 @@ test.each<[string, Knowledge, Command, number | "new process"]>([
   ["a folder without services in another test file", "nothing", [["/b"], "two"], 3],
   ["no folder in another test file", "secrets", [[], "two"], 3],
 ])(
-  "a reused CLI test process admits the next command or needs a new process: %s",
+  "the CLI test helper reuses its process only if no state of earlier commands can leak: %s",
   (_, knowledge, next, expected) => {
     const projects = new Projects();
     projects.enter(["/a"], "one");

@@ -29,7 +29,7 @@ test("a guarantee that is always waived is named, and the campaign passes", asyn
   expect(code).toBe(0);
 });
 
-test("a requested check that is always waived fails, also after a merge with a baseline", async () => {
+test("merge fails if a requested invariant was waived in every run, even when the baseline has the same result", async () => {
   const cwd = projectOf({ "lossy.yaml": `${LOSSY}invariants: [linearizable, replicas-converge]\n` });
   await cli([...RUN, "--output", "json=whole.json"], { cwd });
   for (const shard of [1, 2])

@@ -79,7 +79,7 @@ describe("a run's evidence counts", () => {
     expect(countHits(record(history(...lines, "c2 get - 10..11"))).unexplainedMisses).toBe(count);
   });
 
-  test("count failed reads as unexplained misses if there are ten or more and no read succeeded", () => {
+  test("treat ten failed reads as suspicious cache misses, unless some other read succeeded", () => {
     const unexplained = (length: number, ...others: string[]): number => {
       const reads = history(...Array.from({ length }, (_, index) => `r${index} get - 10..11`));
       const failed = reads.map((read) => ({ ...read, result: "fail" as const }));
@@ -88,7 +88,7 @@ describe("a run's evidence counts", () => {
     expect([unexplained(9), unexplained(10), unexplained(10, "c2 get - 2..3 key=other")]).toEqual([0, 10, 0]);
   });
 
-  test("let a fault explain up to nine misses, but not ten", () => {
+  test("excuse nine cache misses after a crash, but treat ten as unexplained", () => {
     const faults = [{ kind: "crash", machine: "n1", startMs: 2, endMs: 3 }] as RunRecord["plan"]["faults"];
     const unexplained = (length: number): number => {
       const misses = Array.from({ length }, (_, index) => `c${index} get - 10..11`);
@@ -134,7 +134,7 @@ describe("the verdict of a campaign", () => {
     ["a requested check is sometimes waived", [rowOf("a", counts(0, 9, true), counts(1, 0, true))], []],
     ["a requested check has nothing to check", [rowOf("a", counts(0, 0, true))], []],
     ["a check that nobody requested is always waived", [rowOf("a", counts(0, 1))], []],
-  ])("lists the expected untested findings if %s", (_, rows, expected) => {
+  ])("reports exactly what went untested (such as no fault or no cache hit) if %s", (_, rows, expected) => {
     expect(untestedFindings(rows).map(({ policy, name }) => `${policy} ${name}`)).toEqual(expected);
   });
 

@@ -62,7 +62,7 @@ testProperty([fc.oneof(fc.uint8Array({ maxLength: 100 }), message), fc.nat(300)]
 );
 
 testProperty([message])(
-  "a message stamped for another incarnation is rejected exactly if it contains a deadline",
+  "a message whose clock stamp is not for this boot of the receiver is rejected only if it holds an expiry time",
   (sample) => {
     const codec = createCodec({ frameBytesMax: 1_000_000 });
     const bearsDeadline = JSON.stringify(marked(sample, (name) => `time ${name}`)).includes(

@@ -99,7 +99,7 @@ describe("a recovery from one surviving node", () => {
       expect(problem).toContain("this node is importing the values");
     }));
 
-  test("keeps the snapshot and stays unready if only the other nodes evict values", () =>
+  test("keeps its snapshot file and asks for more memory if the other nodes are too small to import every value", () =>
     simulate(async (site, operator) => {
       site.recordsMax.set("n1", 10_000).set("n2", 4).set("n3", 4);
       await operator.follow([...RUNBOOKS.recover.slice(0, -1), "pause", "pause"]);

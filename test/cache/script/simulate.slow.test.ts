@@ -241,7 +241,7 @@ describe("automatic checks of a script's calls", () => {
     },
   );
 
-  test("a read that overlapping writes can explain is checked, and countKeys is reported as unchecked", async () => {
+  test("accept a read after concurrent writes, and report the results of countKeys as unchecked", async () => {
     const unchecked: string[] = [];
     await simulate({ ...ONE, onUnchecked: (calls) => unchecked.push(calls) }, async (sim) => {
       await Promise.all(sim.nodes.map((name) => sim.node(name).set("k", 1)));

@@ -135,7 +135,7 @@ describe("the sequential specification of a key", () => {
     expect(verdicts("1")).toEqual(["illegal", "illegal", "illegal"]);
   });
 
-  test("a lock is denied only while it may be taken, and its tokens increase", () => {
+  test("reports a lock that is denied although it was released, and a fencing token that decreases", () => {
     const lock = (more = {}): KeyCommand => ({ type: "lock", ttlMs: 1000, ...more });
     const released = lock({ token: 5, endedUs: 2000, releasedUs: 3000 });
     const violations = (...locks: KeyCommand[]) =>

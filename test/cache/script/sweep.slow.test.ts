@@ -144,7 +144,7 @@ describe("the fault sweep over a script's calls", () => {
     );
   });
 
-  test("covers each line of a long script before it repeats one", async () => {
+  test("reaches the script's last call within three runs, although a loop makes 30 calls before it", async () => {
     const options = { ...QUICK, scenario: scenarioWith(CRASH), sweepRunsMax: 3 };
     const { faults } = await failureOf(
       simulate(options, async (sim) => {
@@ -261,7 +261,7 @@ describe("the fault list of a failed script", () => {
     );
   });
 
-  test("still hits its call after an edit adds an earlier call with the same name", async () => {
+  test("names the second of two identical calls with nth: 2 when a fault in that one fails the script", async () => {
     const fault = { call: 'get("cart") on n1', kind: "crash", machine: "n1", lastsMs: 300 };
     async function script(sim: Sim): Promise<void> {
       await sim

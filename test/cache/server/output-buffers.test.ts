@@ -105,7 +105,7 @@ test.each([
     cause: ["SET", valueOf(0, 500), "1"],
   },
 ])(
-  "a burst for $name stays within twice the output limit, and keeps the client that reads",
+  "a burst of messages to $name buffers at most twice the output limit, and disconnects only clients that do not read",
   async ({ commands, cause }) => {
     const limit = 20 * cause.join("").length;
     const { server, connect, pass } = await start(limit);

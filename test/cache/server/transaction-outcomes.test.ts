@@ -68,7 +68,7 @@ test.each(["refuse", "lru"] as const)(
   },
 );
 
-test("a half-done transaction publishes nothing, and is not reported as discarded", async () => {
+test("a transaction that runs out of memory halfway does not send its PUBLISH, and a partial MSET replies UNCERTAIN", async () => {
   const client = await connectRaw(await start({ limits }));
   expect(await ask(client, `${FILL}; MULTI; PUBLISH news lost; SET a 2; SET x 2; EXEC`)).toMatch(
     /^\*3 -ERR the message was not published.* \+OK -OOM/,

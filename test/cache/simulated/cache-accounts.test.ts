@@ -19,7 +19,7 @@ function cacheThatLost(writesLost: number): Cache {
   return { getUsage: () => [], getStats: () => stats } as unknown as Cache;
 }
 
-test("the writesLost gauge flags more lost writes than clients have made", () => {
+test("the simulator flags a node whose writesLost statistic exceeds the number of writes that clients made", () => {
   const set = { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "v" } };
   const plan = cachePlan({ operations: [set] });
   const isWithin = (writesLost: number): boolean =>
@@ -47,7 +47,7 @@ test("the latency gauge flags an operation longer than the run, and latency coun
   expect(talliesOf(cache)).toContainEqual(expect.objectContaining({ name: 'durations of "get"', count: 3 }));
 });
 
-test("failure counts are matched against clients' errors, and an unexpected failure is flagged", () => {
+test("the simulator compares a node's \"unavailable\" counter with its clients' errors, and allows no unexpected failure", () => {
   const stats = { failuresByKind: { unavailable: 2, unexpected: 1 } };
   const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
   const unavailable = talliesOf(cache).find(({ name }) => name === 'failures that are "unavailable"');

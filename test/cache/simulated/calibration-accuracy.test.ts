@@ -16,7 +16,7 @@ const row = (
   high: real + spread,
 });
 
-test("predictions that are all off by the same factor have a ratio error of zero", () => {
+test("predictions that are all twice the measured values have no error in their ratios", () => {
   expect(accuracyOf([row(0, "a", 200, 100, 1), row(0, "b", 600, 300, 1)])).toEqual({
     mean: 0,
     p90: 0,
@@ -29,7 +29,7 @@ test("predictions that are all off by the same factor have a ratio error of zero
   });
 });
 
-test("accuracyOf compares pairs within one condition, and their order only beyond the noise", () => {
+test("accuracyOf reports two predictions as misordered only if their measurements differ by more than the noise", () => {
   const rows = [
     row(0, "a", 110, 100, 1),
     row(0, "b", 100, 110, 1),

@@ -125,7 +125,7 @@ describe("a plan whose actual clock skew exceeds its clockSkewMs", () => {
     [true, "fault-budget"],
     [false, undefined],
   ])(
-    "marks a violation of an invariant whose dependsOnClocks is %s with %s",
+    "for an invariant with dependsOnClocks %s, gives a violation the excuse %s",
     async (dependsOnClocks, mark) => {
       const { record } = (await replayCache(plan)).outcome;
       const violations = judge(record, [{ ...noExpiredHit, dependsOnClocks }], undefined);

@@ -90,7 +90,7 @@ test("a missing near-cache copy is flagged, even if the node falsely reports a f
   expect(await problemsOf(plan, crowded)).toContain("never kept a copy of it");
 });
 
-test("a node that falsely reports new incarnations does not count as restarting", async () => {
+test("the simulator does not believe that a node is restarting just because it reports ever higher restart counts", async () => {
   const nodes: SystemNode[] = [];
   let incarnation = 1;
   const restarted = reporting(({ catchUp, incarnations }) => ({
@@ -153,7 +153,7 @@ test("a report of a full store excuses violations only if the workload can appro
   ]);
 });
 
-test("a loaded-without-fill report counts only for a policy that has no fill operation", async () => {
+test("a node's report that it loaded a value without a fill operation is recorded under naive and ignored under abd", async () => {
   const system = createCacheSystem(policies, {
     openCache,
     createCache(options) {

@@ -37,7 +37,7 @@ test("the flushes scenario catches a node that stores an earlier in-flight write
   expect(await isBroken(sound, seed)).toBe(false);
 });
 
-test("an event that hashes more than bytesPerEvent violates the bounds invariant", async () => {
+test("the bounds invariant reports a node that hashes more bytes in one step than the bytesPerEvent threshold", async () => {
   const system = plant(abd, {}).sound;
   const plan = drawPlan(loadedScenario("large-store"), {
     seed: 1,

@@ -39,7 +39,7 @@ test("an acknowledged write stored on fewer replicas than the policy declares is
   ]);
 });
 
-test("a response that omits a restart known to its sender is a violation", async () => {
+test("the simulator reports a policy whose replies leave out a peer's restart that the sender knows of", async () => {
   const crash = { kind: "crash", startMs: 500, endMs: 600, machine: "n3" } as const;
   const abd = named("abd");
   const forgetful: Policy = {

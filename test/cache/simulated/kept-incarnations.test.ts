@@ -43,7 +43,7 @@ function contradictionOf(
   return reported[0];
 }
 
-test("a log that lost an incarnation, promise or known restart, or is torn without a fault, is flagged", () => {
+test("the simulator flags a write-ahead log that forgot a restart or a promise, or is damaged without a disk fault", () => {
   expect(contradictionOf(whole)).toBeUndefined();
   expect(contradictionOf({ ...whole, life: { ...life, incarnation: 1 } })).toMatch(/life 2, and tells of 1/);
   expect(contradictionOf({ ...whole, life: { ...life, promised: 6 } })).toMatch(/a promise up to 7/);
@@ -54,6 +54,6 @@ test("a log that lost an incarnation, promise or known restart, or is torn witho
   expect(contradictionOf(damaged, { changes: { faults: [rot] } })).toBeUndefined();
 });
 
-test("an empty log on a replaced disk is not flagged", () => {
+test("the simulator accepts an empty write-ahead log at restart if the node's disk was replaced", () => {
   expect(contradictionOf({ ...whole, status: "none", life: null }, { disks: 2 })).toBeUndefined();
 });

@@ -5,7 +5,7 @@ import { optionsFor } from "../../../sim/engine/registry/registry.ts";
 import { readRegression } from "../../../sim/engine/regressions/regressions.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 
-test("a linearizability violation after a slow machine's data was discarded is excused as memory-lost", async () => {
+test("a linearizability violation is excused as memory-lost if the cluster discarded a slow machine's data", async () => {
   const registry = { systems, invariants };
   const loaded = readRegression("scenarios/regressions/a-slow-machine-is-declared-over.json", registry);
   if (!loaded.ok) throw new Error(JSON.stringify(loaded.problems));

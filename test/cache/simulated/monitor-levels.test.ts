@@ -14,9 +14,12 @@ function seedsWithAll(settings: object, count: number) {
   return seeds.filter((seed) => drawPlan({ ...SCENARIO, ...settings }, { seed }).monitors === undefined);
 }
 
-test.each([{}, { worlds: "small" }])("no seed runs all monitors by default, with settings %o", (settings) => {
-  expect(seedsWithAll(settings, 20)).toEqual([]);
-});
+test.each([{}, { worlds: "small" }])(
+  "the full set of runtime checks is off by default for every seed, with settings %o",
+  (settings) => {
+    expect(seedsWithAll(settings, 20)).toEqual([]);
+  },
+);
 
 test.each([
   [{}, false],
@@ -26,7 +29,7 @@ test.each([
   expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
 });
 
-test("timer counts are checked with all monitors and in plans saved with that check, not by default", async () => {
+test("a policy that leaks 50 timers passes by default, and fails with monitors: all or in an older saved plan", async () => {
   const withTimers: Policy = {
     ...abd,
     create(kit) {

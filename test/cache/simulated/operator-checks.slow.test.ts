@@ -177,7 +177,7 @@ describe("the invariant no-outdated-hit", () => {
     await expectCaught(damagedLog, trustsPrefix, /found "c1:1" in "price"/);
   });
 
-  test("reports nothing as checked if no bit was flipped", async () => {
+  test("counts no read as checked if the bit-flip fault names a file that does not exist", async () => {
     const faults = damagedLog.faults.map((fault) => ({ ...fault, file: "misspelled" }));
     expect((await judged({ ...damagedLog, faults })).evidence).toEqual({ checked: 0, waived: 2 });
   });

@@ -124,7 +124,7 @@ describe(`within ${SEEDS_MAX} seeds the harness finds a quorum policy that`, () 
   });
 
   test.each([partitions, expiries])(
-    "is defective, and reports nothing for the sound policy (scenario %#)",
+    "is defective, but finds no violation in the unmodified policy (scenario %#)",
     async (scenario) => {
       expect(await firstBroken(scenario, quorum, promises, 6)).toBeNull();
     },

@@ -30,7 +30,7 @@ test("a simulated key listing that is short of time still completes without a vi
   expect(await listWithout(null)).toEqual({ problems: [], results: ["ok"] });
 });
 
-test("a simulated key listing that is short of time still detects a missing key", async () => {
+test("the simulator's check of key listings reports a key missing from every page, even when listing is slow", async () => {
   const { problems } = await listWithout("listed k");
   expect(problems).toEqual([expect.stringContaining("is on no page of the keys")]);
 });

@@ -24,7 +24,7 @@ test.each<[string, (cache: Cache) => Partial<Cache>, boolean]>([
     (cache) => ({ getAuditLog: (filters) => cache.getAuditLog({ ...filters, operation: undefined }) }),
     true,
   ],
-])("a simulated event subscriber %s", async (_what, change, isWrong) => {
+])("the simulator's check of cache.subscribe and the audit log %s", async (_what, change, isWrong) => {
   const { violations } = await outcomeOf(plan, change);
   expect(new Set(violations.map(({ invariant }) => invariant))).toEqual(
     new Set(isWrong ? ["no-unhandled-rejection"] : []),

@@ -171,16 +171,19 @@ describe("the write order monitor", () => {
   test.each([
     [1, null],
     [1002, 'a load that had found nothing replaced 3.n1@1 of "k"'],
-  ])("lets a load replace a write of epoch %d only if a flush came after the write", (epoch, problem) => {
-    const [view, written] = [{ ...viewOf([]), flushedIn: 1001 }, record(3)];
-    const order = createWriteOrder(view, times, () => epoch);
-    order.began("n1@1#3", KEY);
-    order.confirmed(written);
-    order.ended("n1@1#3", "write");
-    const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1 } });
-    view.confirmed.set(KEY, { record: loaded, atUs: 0 });
-    expect(order.confirmed(loaded)).toBe(problem);
-  });
+  ])(
+    "lets a loaded value overwrite a write made in epoch %d only if the cache was flushed after that write",
+    (epoch, problem) => {
+      const [view, written] = [{ ...viewOf([]), flushedIn: 1001 }, record(3)];
+      const order = createWriteOrder(view, times, () => epoch);
+      order.began("n1@1#3", KEY);
+      order.confirmed(written);
+      order.ended("n1@1#3", "write");
+      const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1 } });
+      view.confirmed.set(KEY, { record: loaded, atUs: 0 });
+      expect(order.confirmed(loaded)).toBe(problem);
+    },
+  );
 
   test.each([
     [1000, null],

@@ -27,7 +27,7 @@ async function writeWithoutThird(policy: string, keys: number): Promise<void> {
 }
 
 test.each(["multi-paxos", "paxos", "abd", "quorum", "async-primary"])(
-  "under %s, two nodes keep evicting, and the third returns as a replica without its old values",
+  "under %s, a replica that was down while the others evicted a key does not serve its old value on return",
   async (policy) => {
     await writeWithoutThird(policy, 24);
     expect(cluster.node("n1").getStateSnapshot().records.get("old")).toBeUndefined();

@@ -132,7 +132,7 @@ test.each(["done", "disk-failed"] as const)(
   },
 );
 
-test("kit.keep of an older record does not replace a newer record after a restart", async () => {
+test("storing an older record after a newer one leaves the newer one in the log after a power loss", async () => {
   const disk = new FakeDisk();
   const { kit } = await open(disk);
   for (const record of [recordOf("new", 2), recordOf("old", 1)])

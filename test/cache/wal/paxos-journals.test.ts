@@ -18,7 +18,7 @@ async function restartAll(): Promise<void> {
 }
 
 describe("paxos nodes with write-ahead logs", () => {
-  test("serve an accepted value while most disks are full, even after other keys' records are dropped", async () => {
+  test("still serve a stored value while two of three disks are full and another key expires", async () => {
     cluster = createDurableCluster(3, { policy: policyNamed("paxos"), timing: TIMING });
     await cluster.openAll();
     await cluster.await(cluster.node("n1").set("kept", "v", LONG_MS));

@@ -44,7 +44,7 @@ test("the default replay shows an overwrite from outside the counterexample", as
   expect(text).toMatch(/400\.0\d+ +#\d+ +deleted \(3\.n1@1\)/);
 });
 
-test("recorded states keep earlier values of a policy's mutable variables", async () => {
+test("a replay shows a policy's variables as they were at each event, even if they changed later", async () => {
   const { events, states } = await replay(plan, repeatedDelete());
   const during = events.findIndex(({ activity }) => activity === "c2#1");
   expect(states.after("n1", during)?.describe()).toMatchObject({ policy: { deleting: ["k"] } });

@@ -63,7 +63,7 @@ const plan = cachePlan({
   invariants: ["linearizable"],
 });
 
-test("the decisive steps include the wrong read and its cause when a timer completes operations", async () => {
+test("explain lists the acknowledged write, its loss and the wrong read in at most 12 steps, even if a timer sends the responses", async () => {
   const found = await explain(plan, { registry: { systems: [system], invariants }, runs: 1 });
   if (found === null) throw new Error("the plan passes");
   const steps = (isFull: boolean): string[] =>

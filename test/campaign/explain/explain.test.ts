@@ -123,7 +123,7 @@ describe("the explanation of a failing plan", () => {
   });
 });
 
-test("marks as necessary the operations whose removal would void the violated guarantee", async () => {
+test("marks every operation as necessary if removing any of them would make the policy waive the violated guarantee", async () => {
   const drawn = planOf(toy, { scenario: toy.toyScenario("toy"), policy: "promising" }, 1);
   const system: System = {
     ...toySystem,

@@ -77,7 +77,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
   });
 
   test.each([99, 20])(
-    "needs under a quarter of the runs when choice %i is marked as the suspect",
+    "finds the same moment with under a quarter of the reruns when told to try random choice %i first",
     async (suspect) => {
       const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
       const probed = await found(run, { runs: 3, isSuspect: ({ activity }) => activity === `c${suspect}` });
@@ -87,7 +87,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
     },
   );
 
-  test("needs under a third of the runs when it probes with few samples", async () => {
+  test("finds the same moment with under a third of the reruns when it samples only ten runs at each step", async () => {
     const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
     const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
     expect(probed.jump).toEqual({ ...full.jump, after: { fromUs: 1000, failures: 25, runs: 25 } });

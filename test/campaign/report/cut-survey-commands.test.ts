@@ -24,7 +24,7 @@ test("a finding is replayed from its saved plan if the survey left out routes, b
   expect(findings).toHaveLength(1);
 });
 
-test("a finding is replayed by its seed if a route was skipped for another reason than time", () => {
+test("a finding's replay command uses --seed if a route was skipped for always failing, not for lack of time", () => {
   const findings = findingsAfterSkipping("it never succeeded");
   expect(findings.map((finding) => findingCommand(finding, "races"))).toEqual([
     expect.stringMatching(/^npx cache-sim replay races .*--seed 3$/),

@@ -69,7 +69,7 @@ test.each([
   );
 });
 
-test("a long explanation keeps an early message of a rare kind", () => {
+test("shortening a 200-step explanation keeps the first message if it is the only one of its kind", () => {
   const story = Array.from({ length: 200 }, (_, event): StoryStep => ({
     ...lost(event, ""),
     kind: "net.deliver",

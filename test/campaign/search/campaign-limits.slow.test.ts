@@ -30,7 +30,7 @@ describe("a campaign with failuresMax", () => {
     expect(report.rows[0]?.tally.errors[0]).toMatchObject({ seedCount: 3, seed: 3 });
   });
 
-  test("continues with the next job if the first has too few failures", async () => {
+  test("runs the next job if the first ends below that number of failures, and stops on reaching it", async () => {
     const { rows, stoppedBy } = await campaign("throwing", { failuresMax: 5 });
     expect(rows.map(({ tally }) => tally.seedCount)).toEqual([12, 3]);
     expect(stoppedBy).toBe("failures");

@@ -216,9 +216,12 @@ describe("findings of race and fault trials", () => {
     [["orphan: a.m, a.n"], false],
     [["POST /a ok"], true],
     [["POST /b ok"], false],
-  ])("a baseline with %j covers a lost update of a.m and a.n by POST /a: %s", (shapes, expected) => {
-    expect(isKnownIn(baseline(...shapes), race("lost-update: a.m, a.n"))).toBe(expected);
-  });
+  ])(
+    "whether a baseline with %j already knows a lost update of columns a.m and a.n by POST /a is %s",
+    (shapes, expected) => {
+      expect(isKnownIn(baseline(...shapes), race("lost-update: a.m, a.n"))).toBe(expected);
+    },
+  );
 
   test("an older baseline matches a route's second race only by that race's former fingerprint", () => {
     const second = race("lost-update: a.n", "POST /a: a n");

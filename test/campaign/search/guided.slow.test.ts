@@ -65,7 +65,7 @@ test("a guided campaign has the same result with any number of workers", async (
   expect(JSON.stringify(await reportWith(3, 0))).toBe(JSON.stringify(report));
 });
 
-test("a guided search mutates only plans that were the first to show a new transition", () => {
+test("a guided search varies only the plans that were the first to reach a new state transition", () => {
   const learner = createLearner({ first: 1, last: 1000 });
   const seeds = Array.from({ length: 64 }, (_, index) => {
     const seed = index + 1;

@@ -135,7 +135,7 @@ test("a clearly new failure fails the campaign even if another failure is undeci
   expect(summaryVerdict(now, [row(20, [lost(4)]), row(20, [], "quiet")])).toBe(`${FAILED}, 1 known`);
 });
 
-test("a failure is new, not undecided, if the base build cannot run more seeds of its scenario", () => {
+test("a campaign fails, rather than being inconclusive, if the base build cannot rerun the failing scenario", () => {
   const obstacles = new Map([[jobName(row(9, [])), "the base could not run it"]]);
   expect(summaryVerdict([row(12, [lost(1)])], [row(9, [])], { obstacles })).toBe(FAILED);
 });

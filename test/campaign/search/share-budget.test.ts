@@ -34,6 +34,6 @@ test("a job with an aggregate bound gets all its seeds first, so that the bound 
   expect(Math.min(one, other)).toBeGreaterThan(5);
 });
 
-test("a job with an aggregate bound shares the time if the budget cannot cover all its seeds", () => {
+test("every job gets over 20 seeds when time is too short for all the seeds of a job with a p99 limit", () => {
   expect(Math.min(...seedsAfter(900, "read-p99 < 5ms"))).toBeGreaterThan(20);
 });

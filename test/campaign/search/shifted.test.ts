@@ -51,7 +51,7 @@ test("shiftsIn reports no random variation in a thousand comparisons", () => {
   expect(shiftsIn(drawn(0), drawn(5000))).toEqual([]);
 });
 
-test("shiftsIn reports many small changes in one direction, but only if the seeds are the same", () => {
+test("shiftsIn reports a metric that rose slightly in 100 scenarios only if both reports used the same seeds", () => {
   const scenarios = Array.from({ length: 100 }, (_, index) => `s${index}`);
   const drawn = (first: number, about: number, seed = 1) =>
     report(Object.fromEntries(scenarios.map((name, index) => [name, runs(first + index, 8, about)])), seed);

@@ -18,7 +18,7 @@ import type { Job } from "../../../sim/engine/registry/job.ts";
 const trials = { readyMs: 0, setup: [], ignoredTables: [], pairs: [] };
 const plan = { ...drawPlan("calm", { invariants: [] }), operations: [], trials };
 
-test("a hand-written host runs its trials and checks, and its secrets are hidden", async ({
+test("a system with a custom host gets its findings and race results recorded, with secrets hidden", async ({
   onTestFinished,
 }) => {
   // Keeps the secret from changing the output of other tests in this thread.

@@ -47,7 +47,7 @@ test("accepts either of two concurrent writes as the final value", () => {
   expect(check("c1 set a 0..1.999", "c2 set b 2..3", "c3 get a 1000..1001")).not.toEqual([]);
 });
 
-test("ignores reads that start before the settling time", () => {
+test("does not report a lost write for a read that starts before the cluster has had time to recover", () => {
   expect(check("c1 set a 0..1", "c2 get - 999.999..1001")).toEqual([]);
 });
 

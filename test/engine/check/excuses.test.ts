@@ -40,7 +40,7 @@ test("a fault that ended long ago, or that hit only the origin, does not explain
   expect(summariesOf(500, { faults: [{ kind: "origin-outage", startMs: 400, endMs: 600 }] })).toHaveLength(1);
 });
 
-test("a node with a write-ahead log cannot lose its memory without a crash", () => {
+test("lost memory is not accepted as an excuse for a node with a write-ahead log unless it crashed", () => {
   const run = record(history(), { faults: [{ kind: "pause", startMs: 400, endMs: 450, machine: "n1" }] });
   const cluster = { ...run.plan.cluster, durability: "journal" } as const;
   const plan = { ...run.plan, policy: "async-primary", cluster };

@@ -205,7 +205,7 @@ describe("a miss, when nothing is evicted", () => {
     expect(check("c1 set a 0..9", "c2 get a 1..2", "c3 get - 3..4")).toEqual(["c1#1", "c2#1", "c3#1"]);
   });
 
-  test("is a violation between two reads of the same value", () => {
+  test("is a violation if a later read finds the value that was set before it", () => {
     const violations = violationsOf(
       linearizable,
       "c1 set a 0..1",

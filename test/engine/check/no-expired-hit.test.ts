@@ -29,7 +29,7 @@ test("a value without a ttl never expires", () => {
   expect(violationsOf(noExpiredHit, "c1 set a 0..10", "c2 get a 99999..99999")).toEqual([]);
 });
 
-test("an indeterminate write counts from the moment its client gave up", () => {
+test("the TTL of a write with an unknown outcome is counted from when its client gave up", () => {
   expect(violationsOf(noExpiredHit, "c1 set a 0..10? ttl=100", "c2 get a 110..111")).toEqual([]);
   expect(violationsOf(noExpiredHit, "c1 set a 0..10? ttl=100", "c2 get a 111..112")).toHaveLength(1);
 });

@@ -12,7 +12,7 @@ describe("operations-end, before the settling time", () => {
     expect(check(lines)).toEqual([]);
   });
 
-  test("accepts a deadline error that the system itself returns in time", () => {
+  test("accepts an operation that ends with a deadline error no later than its deadline", () => {
     expect(check(["c1 set a 0..500? error=deadline"])).toEqual([]);
   });
 
@@ -112,7 +112,7 @@ describe("operations-end, after the settling time", () => {
     expect(check(["c1 get - 5000.. on=n3"], { machines })).toHaveLength(1);
   });
 
-  test("omits an error name that only repeats the result from the summary", () => {
+  test('describes an indeterminate operation without repeating "indeterminate" as its error name', () => {
     const [violation] = check(["c2 set b 5000..5001? error=indeterminate"]);
     expect(violation?.summary).toContain("1 operation indeterminate after");
   });

@@ -168,7 +168,7 @@ describe("keys given as [key value] pairs", () => {
     });
   });
 
-  test("are not assumed for a set whose members are pairs", async () => {
+  test("are not inferred from a history whose set members or register values merely happen to be pairs", async () => {
     const members = edn(
       ...call(0, "add", "[1 2]"),
       ...call(0, "add", "[1 3]"),

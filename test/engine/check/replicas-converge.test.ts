@@ -64,7 +64,7 @@ test("reports replicas that agree only after the final reads have repaired them"
   expect(summaryOf("k", machine("n1", "k=a"), isDown as never, machine("n3", "k=a"))).toBeUndefined();
 });
 
-test("ignores a key that is still written after the settling time", () => {
+test("allows replicas to differ on a key whose last write ended too late for them to converge", () => {
   const differ = [machine("n1", "k=a"), machine("n2", "k=b"), machine("n3", "k=a")];
   const outcomeOf = (...lines: readonly string[]) => {
     const run = record(history(...lines), { machines: differ, owners: () => OWNERS });

@@ -18,7 +18,7 @@ function check(lines: readonly string[], machines: readonly MachineEnd[], parts:
 }
 
 describe("replication-factor", () => {
-  test("reports a replica without a copy", () => {
+  test("reports a violation if a replica does not hold an acknowledged write", () => {
     expect(check(["c1 set a 0..1"], all)).toBe(0);
     expect(check(["c1 set a 0..1"], twoOnly)).toBe(1);
     expect(check(["c1 set a 0..1"], [machine("n1", "a"), machine("n2", "a"), machine("n3", null)])).toBe(1);

@@ -70,7 +70,7 @@ test("allows a second load once the TTL of the value being loaded has passed", (
   expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30 ttl=9", "c2 getOrLoad b 5..40")).toHaveLength(1);
 });
 
-test("ignores a load whose getOrLoad was indeterminate or did not store its value", () => {
+test("accepts two overlapping loads of a key if one had an unknown outcome or did not store its value", () => {
   for (const other of ["c2 getOrLoad b 5..40 loaded=unstored", "c2 getOrLoad b 5..40?"]) {
     expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30", other)).toEqual([]);
   }

@@ -76,7 +76,7 @@ describe("a node's counter, compared with its clients' results,", () => {
     expect(summaries([life([hits(3)])], ...operations, line)).toHaveLength(1);
   });
 
-  test("must include a deadline error that was returned in time", () => {
+  test("is a violation if it shows no errors although a client got a deadline error", () => {
     const errors: Tally = {
       name: "errors",
       count: 0,

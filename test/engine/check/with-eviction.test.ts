@@ -24,7 +24,7 @@ test.each([
   expect(broken(EVICTING, ...lines)).toEqual([]);
 });
 
-test("a final write may be indeterminate only under quorum when some replicas are full", () => {
+test("a set may end as indeterminate after recovery only under the quorum policy with full stores", () => {
   const operationsEnd = invariants.find(({ name }) => name === "operations-end");
   const mayBeUnclear = (plan: ReturnType<typeof cachePlan>, operation: string): boolean => {
     const lines = history(`c1 ${operation} 5001..5002? error=indeterminate due=6001`);

@@ -83,7 +83,7 @@ describe("a drawn plan", () => {
     expect(new Set(values).size).toBe(values.length);
   });
 
-  test("lists operations in time order, from the safety phase into the settle phase", () => {
+  test("lists operations in time order, some after faults have healed and none after the settle deadline", () => {
     const times = plan.operations.map(({ atMs }) => atMs);
     expect(times).toEqual(times.toSorted((a, b) => a - b));
     const own = operationsOf(plan, "c1").map(({ atMs }) => atMs);

@@ -120,7 +120,7 @@ test("shrinking turns lazily generated traffic into a shorter list, and reports 
   expect(planSize(result.original).operations).toBe(listed.operations.length);
 });
 
-test("a long scenario with only bounds keeps every check, unless it sets measure: true", () => {
+test("a long scenario with expect bounds is checked in full, and only sampled if it sets measure: true", () => {
   const fields = { workload: { clients: 20, operations: 1000, keys: 1001 }, expect: ["availability >= 99%"] };
   const [bounded, measured] = [scenarioWith(fields), scenarioWith({ ...fields, measure: true })];
   expect([sampledChecksOf(bounded), shortenedForRerun(bounded)]).toEqual([[], null]);
@@ -135,7 +135,7 @@ test("monitors: all keeps every check in a long measurement", () => {
   expect([monitors, keySample]).toEqual([undefined, undefined]);
 });
 
-test("a wrong read is reported only for keys in keySample", async () => {
+test("when a plan checks only a sample of keys, wrong reads are reported only for the sampled keys", async () => {
   const plan = planWith("abd", { workload: { rate: 2 } });
   const { record, violations } = await runChecked({ ...plan, keySample: { keys: ["k2"], of: 3 } });
   expect(violations).toEqual([]);

@@ -170,7 +170,7 @@ test("guided variations of small-world plans are valid plans", () => {
   }
 });
 
-test("`worlds: usual` sets no timing or threshold overrides", () => {
+test("a scenario with `worlds: usual` draws plans with the default timings and thresholds", () => {
   const [plan] = plansOf({ worlds: "usual" });
   expect(defined(plan).timing).toBeUndefined();
   expect(defined(plan).thresholds).toBeUndefined();

@@ -6,7 +6,7 @@ import { smallWorldOf } from "../../../sim/engine/plan/draw/draw-plan-world.ts";
 import { loadScenario } from "../../../sim/engine/plan/load/load-scenario.ts";
 
 test.each(["[{ add: [s1], remove: [n3] }]", "[{ remove: [n3] }, { add: [s1] }]"])(
-  "with discovery, no small world loses a majority of replicas by %s",
+  "with discovery, randomly generated small clusters keep three members and three replicas through the changes %s",
   (changes) => {
     const cluster = "{ machines: 3, spares: 1, transport: connections, discovery: true }";
     const loaded = loadScenario(

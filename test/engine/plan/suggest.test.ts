@@ -16,7 +16,7 @@ describe("the edit distance", () => {
   });
 });
 
-describe("a suggestion", () => {
+describe('a "did you mean" suggestion', () => {
   const kinds = ["constant", "uniform", "exponential", "lognormal"];
 
   test("is the nearest candidate", () => {
@@ -25,7 +25,7 @@ describe("a suggestion", () => {
     expect(suggest("unifrom", kinds)).toBe("uniform");
   });
 
-  test("is given only when it is close", () => {
+  test("is not given for a word that is empty, huge or unlike every valid name", () => {
     expect(suggest("pareto", kinds)).toBeUndefined();
     expect(suggest("n9", ["n1", "n2"])).toBeUndefined();
     expect(suggest("", kinds)).toBeUndefined();

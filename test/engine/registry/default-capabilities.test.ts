@@ -9,7 +9,7 @@ const { meterExpiry: _meter, drawWarm: _warm, ...system } = cacheSystem as Confi
 
 const scenario = { name: "own", story: "A user's system.", phases: { safety: "1s", settle: "1s" } };
 
-test("a user's system with relative TTLs gets a measured expiry allowance", async () => {
+test("a run of a user's system with relative TTLs records a positive tolerance for late expiry", async () => {
   const workload = { clients: 1, operations: 2, ttl: { lasts: "1s" } };
   const plan = drawPlan(
     { ...scenario, cluster: { ttlMode: "relative" }, workload },

@@ -70,7 +70,7 @@ describe("a system of transactions", () => {
     ]);
   });
 
-  test("is rejected with an unknown isolation level, a model or isKeyed", () => {
+  test("is rejected if its isolation level is misspelt, or it also sets the model or isKeyed option", () => {
     expect(bind({ isolation: "serialisble" })).toThrow(
       /^a\.ts: system\.isolation: expected an isolation level .*"serialisble"; did you mean "serializable"\?$/,
     );

@@ -80,7 +80,7 @@ test("steady work below the rate may use any number of events, and work above it
   expect(await messageOf(runWith(bounce(2), endingAt(20_000)))).toContain("exceeded its event budget");
 });
 
-test("a burst that exceeds the budget passes with more operations, more machines or a larger eventBudget", async () => {
+test("a message burst that exceeds the event limit fits it once the plan has more operations, machines or eventBudget", async () => {
   const burst = (changes: Partial<Plan>) => messageOf(runWith(bounce(100), { ...endingAt(70), ...changes }));
   const operations = Array.from({ length: 300 }, (_, index) => {
     return { id: `c1#${index}`, client: "c1", atMs: 0, f: "get", key: "k1" };

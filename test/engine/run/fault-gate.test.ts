@@ -48,7 +48,7 @@ test("with forgettingMax 0, no crash occurs", async () => {
   expect((await crashesOf(0)).times).toEqual([]);
 });
 
-test("a machine that lost its disk still counts against the budget after a second, harmless crash", async () => {
+test("after a node loses its disk and crashes again, no other node is crashed until it has caught up", async () => {
   const crash = (startMs: number, machine: string, sends: string, keepsDisk: boolean): Fault => {
     const when = { machine, sends: [sends], number: 1, lastsMs: 100 };
     return { kind: "crash", startMs, endMs: 9000, machine, keepsDisk, when };
@@ -81,7 +81,7 @@ test("a machine that lost its disk still counts against the budget after a secon
   expect(third?.timeUs).toBeGreaterThan(3_000_000);
 });
 
-test("without forgettingMax, a crash is skipped only if another node's recovery uses up the budget", () => {
+test("by default, a planned crash is skipped while another of three replicas is still recovering its data", () => {
   function mayCrash(machine: string, startingOver: string | null, replication = 3): boolean {
     const base = cachePlan({ operations: reads });
     const plan = { ...base, cluster: { ...base.cluster, replication } };
@@ -121,7 +121,7 @@ describe("with discovery, removing a machine", () => {
     return { seen, gate };
   }
 
-  test("counts against the fault budget until it is no longer a member", () => {
+  test("blocks further crashes and removals until the cluster has dropped it from its members", () => {
     const { seen, gate } = cluster();
     expect([gate.lose(["n5"]), gate.take(crash), gate.lose(["n4"])]).toEqual([true, false, false]);
     seen.members = ["n1", "n2", "n3", "n4"];
@@ -148,7 +148,7 @@ describe("with discovery, removing a machine", () => {
     expect(gate.lose(["n5"])).toBe(true);
   });
 
-  test("still allows one crash when the budget is two", () => {
+  test("still allows one crash, but no further removal, if two machines may be lost", () => {
     const { gate } = cluster(5);
     expect([gate.lose(["n5"]), gate.take(crash), gate.lose(["n4"])]).toEqual([true, true, false]);
   });

@@ -39,7 +39,7 @@ test("ending early changes no history and no violation in the shipped scenarios"
   expect([...covered]).toEqual(expect.arrayContaining(["early, violated", "early, held"]));
 });
 
-test("ending early changes no violation in sequences of leader terms", async () => {
+test("stopping a run as soon as its verdict is known finds the same violations, in scenarios with leader changes", async () => {
   const file = "../../bench/protocols/vr.mjs";
   const { createPolicy } = (await import(file)) as { createPolicy: (bug: string) => Policy };
   const registry = {

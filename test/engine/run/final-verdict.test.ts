@@ -16,7 +16,7 @@ async function bothRuns(changes: Partial<Plan>) {
   return { early: await run(plan, { ...options, endsEarly: true }), whole: await run(plan, options) };
 }
 
-test("a run that checks only the history ends at the first poll after the last response", async () => {
+test("a run that checks only the operation history stops soon after the last response, with the same history as a full run", async () => {
   const { early, whole } = await bothRuns({});
   expect([early.record.endUs, whole.record.endUs]).toEqual([300_000, 6_000_000]);
   expect(early.record.history).toEqual(whole.record.history);

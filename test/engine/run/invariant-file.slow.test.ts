@@ -70,7 +70,7 @@ describe("the invariant template that init writes", () => {
     ]);
   });
 
-  test("stays in the plan, which can be loaded, and shrinks to the operation that breaks it", async () => {
+  test("is kept in a saved plan, and a plan that violates it shrinks to fewer than four operations", async () => {
     const extended = await withFilesOf(registry, ownJob);
     const plan = planOf(extended, ownJob, 1);
     expect(loadPlan(planText(plan), "plan.json", namesOf(registry)).ok).toBe(true);

@@ -181,7 +181,7 @@ describe("leftover timers and requests", () => {
       ],
     });
 
-  test("delay the final reads until they are gone", async () => {
+  test("postpone the run's final reads until the system has none left", async () => {
     const { violations, record } = await outcomeOf(planWith(), "all", holding(9000));
     expect(violations).toEqual([]);
     expect(record.history.find(({ id }) => id === "c3#1")?.callUs).toBeGreaterThanOrEqual(9_000_000);
@@ -220,7 +220,7 @@ describe("leftover timers and requests", () => {
   });
 });
 
-describe("the fault that is kept during the liveness phase", () => {
+describe("the one fault left active while liveness is checked", () => {
   const kept = (faults: Fault[], spareCount = 1, mayForget = true) =>
     keptFaultOf(cachePlan({ faults }), MACHINES, spareCount, mayForget);
 
@@ -253,7 +253,7 @@ describe("the fault that is kept during the liveness phase", () => {
     ["all", 0],
     [undefined, 1],
   ] as const)(
-    "with five machines and three replicas, a policy that needs %s may have %d affected",
+    "under a policy that needs %s of three replicas, may affect %d of five machines",
     (needs, count) => {
       const faultBudget = { ...(needs && { needs }), ownersLost: () => 1 };
       expect(spareCountOf(cachePlan(), { name: "abd", summary: "", promises: [], faultBudget }, 5)).toBe(

@@ -74,7 +74,7 @@ test.each([100, 600])(
   },
 );
 
-test("for a leaderless policy, a term's messages are counted from the start of an operation", async () => {
+test("without a leader, a fault's report says how many messages after the start of operations it struck", async () => {
   const { record } = await runPlan(threeTerms("abd"));
   expect(storiesOf(record.plan)[1]).toBe(
     "3 messages after operations began at n1, n1 was cut off; operations began at n2",
@@ -102,7 +102,7 @@ test("a plan with a repeated term id is rejected", () => {
   ]);
 });
 
-test("guided variations of a plan with leader terms are valid plans", () => {
+test("the guided search produces only valid plans from a scenario with leader changes", () => {
   for (let variation = 1; variation <= 30; variation++) {
     const plan = preparePlan(
       { ...scenario, strategy: "guided" },
@@ -139,7 +139,7 @@ test("a stale read right after a response is found, shrunk and explained", async
   expect(JSON.stringify(explained?.story)).toMatch(/after (n\d) became leader, \1 was cut off/);
 });
 
-test("a leader term ends after the given number of responses, and its crashes spare the leader", async () => {
+test("a planned leader term ends after two responses, and then crashes every listed node except the leader", async () => {
   const plan = readAtDeposedLeader({ responses: 2, crashes: ["n1", "n2", "n3"], spares: ["leader"] });
   const { record, statistics } = await runPlan(plan);
   expect(record.history.filter(({ id }) => id === "write" || id === "read")).toMatchObject([

@@ -87,7 +87,7 @@ test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
 );
 
 describe("minimize", () => {
-  test("keeps exactly the needed items", async () => {
+  test("reduces a list to exactly the items that the predicate needs, in under four tries per item", async () => {
     const needs = fc.uniqueArray(fc.nat(60), { maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 61, max: 90 }), needs, async (length, needed) => {

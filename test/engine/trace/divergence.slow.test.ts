@@ -67,7 +67,7 @@ describe("comparing two trace recordings", () => {
     },
   );
 
-  test("gives an approximate position if they differ outside the window", () => {
+  test("gives only an approximate position if the first difference is in a part whose events were not kept", () => {
     const odd = new Map([[3 * BLOCK_EVENTS + 100, "odd"]]);
     const parting = compareRecordings(record({ length: 5000 }), record({ length: 5000, odd }));
     expect(parting).toEqual({ kind: "near", from: 3 * BLOCK_EVENTS - 5 });

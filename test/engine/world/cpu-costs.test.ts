@@ -80,7 +80,7 @@ test("a pause suspends an operation in progress, and is measured as the failover
   expect(failoverGap(outcome)).toEqual({ kind: "value", value: 502 });
 });
 
-test("the warm-up is not measured", async () => {
+test("throughput leaves out the operations of the warm-up period", async () => {
   const outcome = await simulate(alone, { warmUp: "400ms" });
   expect(outcome.record.history[0]?.callUs).toBe(600_000);
   expect(throughput(outcome)).toEqual({ kind: "ratio", part: 9, whole: 0.0009 });

@@ -61,7 +61,7 @@ test("by default, monotonic clocks count from the start of the run, even after a
   ]);
 });
 
-test("with uptimes, a monotonic clock starts at the uptime, and at 0 after a restart", async () => {
+test("a machine's monotonic clock starts at its configured uptime, and at 0 after a restart", async () => {
   expect(await clocks({ n1: 5000.25 })).toEqual([
     ["n1@1", 0, 5000.25],
     ["n1@1", 50, 5050.25],

@@ -34,7 +34,7 @@ test("equal runs have no difference", () => {
   expect(differenceBetween(ending([read]), ending([read]))).toBeNull();
 });
 
-test("differenceBetween reports checks first, then responses, then timing, then internal behaviour", () => {
+test("differenceBetween names the most important difference of two runs: violations, else responses, else timing, else internals", () => {
   const other: Operation = { ...read, value: null, returnUs: 30 };
   expect(differenceBetween(ending([read]), ending([other], ["linearizable"]))).toEqual({
     kind: "checks",
@@ -61,7 +61,7 @@ test("differenceBetween reports checks first, then responses, then timing, then 
   });
 });
 
-test("an operation that only one build has is a difference", () => {
+test("differenceBetween reports an operation that occurs in only one of two runs", () => {
   const second: Operation = { ...read, id: "c1#2" };
   expect(differenceBetween(ending([read, second]), ending([read]))).toMatchObject({
     before: second,

@@ -33,7 +33,7 @@ describe.skipIf(ownDiskProblem() !== null)("a real machine's private disk", () =
     expect(readFileSync(disk.outside(join(folder, "a")), "utf8")).toBe("one\n");
   });
 
-  test("shows a file written to the outside folder until a program overwrites it", async () => {
+  test("shows programs the latest content of a file, whether a program or the host wrote it", async () => {
     const { folder, run } = await ownDisk();
     writeFileSync(join(folder, "settings"), "first");
     expect(await run("cat settings; printf second > settings")).toBe("first");

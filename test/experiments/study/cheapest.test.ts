@@ -215,7 +215,7 @@ seeds: 12
     );
   });
 
-  test("prevent a policy from dominating another, or from being cheapest by recovery time", () => {
+  test("keep a policy from ranking as better or cheapest, even if its other runs recover faster", () => {
     const recovery = (policy: string) =>
       policy === "abd" ? about(900, 10) : { ...about(100, 10), endlessCount: 3 };
     const report = reportOf("recovery < 2s", recovery);

@@ -8,7 +8,7 @@ import { defined } from "../../support/defined.ts";
 const RANGE = { from: 10, to: 1000, precision: 0.1 };
 
 test.each([0.001, 0.02, 0.1, 1])(
-  "bisection brackets each limit within a precision of %d",
+  "bisecting the request rate finds a passing and a failing rate within a fraction %d of each other",
   async (precision) => {
     for (let limit = 10; limit < 1000; limit *= 1.03) {
       const { passed, failed } = await bisectRate({ ...RANGE, precision }, async (rate) => rate <= limit);

@@ -51,7 +51,7 @@ describe("confidence intervals over seeds", () => {
     expect(high(1)).toBeGreaterThan(high(0));
   });
 
-  test("have no value and no difference for a median that falls among failed operations", () => {
+  test("are null for a median latency when most operations failed", () => {
     const figures = [samples([1, Infinity, Infinity]), samples([2, Infinity, Infinity])];
     expect(createSampler(2).estimate(p50, figures)).toMatchObject({ value: null, failedFrom: "low" });
     expect(createSampler(2).difference(p50, figures, figures).value).toBeNull();

@@ -29,7 +29,7 @@ test("the membership fuzzers catch members that keep their old zones", async () 
   expect(await firstProblem(checkChangedZones, DRAWS)).toMatch(/has the members/);
 });
 
-test("a fuzzer catches a node that never retracts declaring a silent peer's incarnation over", async () => {
+test("a fuzzer catches a planted bug in which a node never takes back declaring a silent peer dead", async () => {
   const any = createIncarnations({ deref: () => ({ incarnations: new Map() }) } as never, new Set());
   const all: Incarnations = Object.getPrototypeOf(any);
   vi.spyOn(all, "declareOver").mockImplementation(function (this: Incarnations, node, end) {

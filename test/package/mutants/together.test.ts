@@ -39,7 +39,7 @@ async function hunt(breaks: (seed: number, on: readonly number[]) => string | nu
   };
 }
 
-test("each patch is found at the time of its first failing run, and none after the limit", async () => {
+test("the mutation search records when each injected bug first fails a run, and lists those missed within the time limit", async () => {
   const seedOf = [-1, 3, 3, 8, 9];
   expect(await hunt((seed, on) => (on.some((patch) => seedOf[patch] === seed) ? "broken" : null))).toEqual({
     found: { 0: 200, 1: 500, 2: 500, 3: 1000 },
@@ -58,7 +58,7 @@ test("patches that break something only together are not found", async () => {
   expect(found).toEqual({});
 });
 
-test("overlapping patches are enabled in turn, so that neither hides the other", async () => {
+test("mutations of overlapping code are enabled one at a time, so that one cannot mask the other's failure", async () => {
   const isHidden = (on: readonly number[]): boolean => on.includes(0);
   const breaks = (_: number, on: readonly number[]) => (on.includes(1) && !isHidden(on) ? "broken" : null);
   expect(Object.keys((await hunt(breaks)).found)).toEqual([]);

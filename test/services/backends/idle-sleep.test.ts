@@ -41,7 +41,7 @@ test("an idle server's short timers are batched, but never past a client's deadl
   expect(wakeAfter(SERVING_US - 5000, 1000)).toBe(SERVING_US);
 });
 
-test("a request does not shorten a longer period set by stayAwake", () => {
+test("an idle server told to stay awake for 15 s still ticks every 100 ms after a request arrives", () => {
   const { sleep, wakeAfter } = server();
   sleep.stayAwake(15_000_000);
   sleep.requested(1, QUERY);

@@ -40,7 +40,7 @@ test.each([
   expect(await kept(folder, () => "third")).toBe("third");
 });
 
-test("COPY TO PROGRAM marks the server's inputs as unknown", async () => {
+test("after COPY TO PROGRAM, unlike a plain SELECT, PostgreSQL is marked as having untracked external inputs", async () => {
   const isUnknown = async (sql: string) => hasUnknownInput((await withOwnInputs(async () => query(sql)))[1]);
   expect(await isUnknown("select 1")).toBe(false);
   expect(await isUnknown("copy (select 1 where false) to program 'true'; select 1")).toBe(true);

@@ -29,7 +29,7 @@ function match(recorded: ServerProfile, state: Record<string, string>, overridde
   });
 }
 
-test("behavioural settings are applied, and rejected or unknown ones are reported", async () => {
+test("a recorded database's lock_timeout is applied to the simulated one, and settings that cannot be applied are listed", async () => {
   const recorded = profileOf({
     lock_timeout: "5",
     new_timeout: "6",

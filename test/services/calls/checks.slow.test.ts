@@ -88,12 +88,15 @@ test.each([
   ["create", "retried POST /created on peer", web],
   ["count", "retried POST /increment on app", redis],
   ["insert", "retried insert into log", sql],
-])("%s: only a plan that names no-duplicate-effects finds that app %s", async (route, text, system) => {
-  const [plan, options] = await prepare(system, route, 1);
-  expect((await run(plan, options)).record.checkFindings).toBeUndefined();
-  const { record } = await run(withDuplicates(plan), options);
-  expect(record.checkFindings).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
-});
+])(
+  '%s: the duplicate effect "app %s" is reported only if the plan enables no-duplicate-effects',
+  async (route, text, system) => {
+    const [plan, options] = await prepare(system, route, 1);
+    expect((await run(plan, options)).record.checkFindings).toBeUndefined();
+    const { record } = await run(withDuplicates(plan), options);
+    expect(record.checkFindings).toMatchObject([{ summary: expect.stringContaining(`app ${text}`) }]);
+  },
+);
 
 test('no-duplicate-effects: "fail" adds the invariant to the plan, unless all-or-none is also set', async () => {
   const named = async (name: string, checks: object) =>

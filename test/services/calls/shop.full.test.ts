@@ -53,7 +53,7 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
   );
 });
 
-test("a double-paid order is reported as having reached the database, payment service and Redis", () => {
+test("the report of a double payment lists the database, the payment service and Redis as reached by the request", () => {
   const { replayed, violations } = runOf("nobody pays twice");
   for (const violation of violations) {
     const ends = replayed.events.filter(

@@ -115,7 +115,7 @@ test.each([true, false])(
   },
 );
 
-test("ids checked only by foreign keys are linked to routes through the tables named in errors", async () => {
+test("init learns which route creates each id field of a request from the tables named in foreign key errors", async () => {
   const handle: Handler = ({ db, body }) =>
     db.references("katzen", body["y"], body) && db.references("hunde", body["x"], body) && db.insert("paare");
   const service: Service = {
@@ -127,7 +127,7 @@ test("ids checked only by foreign keys are linked to routes through the tables n
   });
 });
 
-test("an id field is linked to the route that creates its row, even if that has a same-named field", async () => {
+test("init links the same id field name in two routes to the different routes that create their rows", async () => {
   const below = (parent: string, table: string): Service[string] => [
     { wo: "string" },
     ({ db, body }) => db.has(parent, body["wo"]) && db.insert(table),

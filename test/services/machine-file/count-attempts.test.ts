@@ -43,7 +43,7 @@ function countOf(names: readonly string[]) {
   };
 }
 
-test("a run that sends every operation counts working writes as init does, and lists the rest", () => {
+test("a run that sends all six write routes counts the two that worked, as init does, and names the other four", () => {
   expect(writesOf(outcomes)).toMatchObject({ count: 6, workedCount: 2 });
   expect(countOf([...labels.keys()])).toEqual({
     count: 6,
@@ -52,7 +52,7 @@ test("a run that sends every operation counts working writes as init does, and l
   });
 });
 
-test("a partial run has the same total of writes, but counts only those it sent as working", () => {
+test("a run that sends one of six write requests reports six writes, of which one worked", () => {
   expect(countOf(["notes-2"])).toMatchObject({ count: 6, workedCount: 1 });
 });
 

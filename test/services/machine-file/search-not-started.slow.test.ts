@@ -26,7 +26,7 @@ async function serviceOf(name: string, program: string) {
   return { file, registry: await files.load(file) };
 }
 
-test('a crash loop is reported early, is not cached, and fails only a check that is set to "fail"', async () => {
+test('a service that crashes at every start is reported early with its error, and fails no-races if that is set to "fail"', async () => {
   const { file, registry } = await serviceOf("crashing", 'throw new Error("no DATABASE_URL");');
   const [named, inputs] = await withOwnInputs(() => trialJobOf(registry, file, "races"));
   // In the five minutes that a start may take, it would end 190 times.
@@ -49,7 +49,7 @@ test('a crash loop is reported early, is not cached, and fails only a check that
   });
 });
 
-test("a search is reported as not started if all requests are rejected or its survey ran out of time", async () => {
+test('the race search reports "could not start" if every request gets 401 or probing the routes timed out', async () => {
   const { file, registry } = await serviceOf(
     "refusing",
     'import http from "node:http"; http.createServer((_, reply) => reply.writeHead(401).end()).listen(80);',

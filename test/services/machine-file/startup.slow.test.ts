@@ -88,7 +88,7 @@ test("some seeds inject faults during startup, and the resulting plan replays id
 });
 
 test.runIf(isFull)(
-  "a plan is not delayed for a fast-starting service or a scenario that begins at boot",
+  "a plan's times are not shifted for startup if the service starts quickly or the scenario begins at boot",
   async () => {
     const quick = await systemOf("quick", BY_HAND);
     expect((await quick.run(quick.draw(4))).plan).toEqual(quick.draw(4));

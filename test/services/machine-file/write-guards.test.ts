@@ -24,7 +24,7 @@ test("a write dropped by the route survey still counts in the total, and an unus
 });
 
 test.each([[[]], [["POST /pay"]]])(
-  "a write with no effect on replay counts as working only if the route survey saw an effect: %j",
+  "a write route that changes nothing on replay counts as working only if an earlier probe saw it change data: %j",
   (effective: string[]) => {
     const surveyed = { worked: ["pay"], writes: ["POST /pay"], searchable: ["POST /pay"], effective };
     const own = withInventory(surveyed, labels, inventoryOf([{ label: "POST /pay", isWithoutEffect: true }]));

@@ -94,7 +94,7 @@ test("fromHere leaves the npm scope @app unchanged", () => {
 });
 
 test.each(["\u001b[32m", String.raw`\u001b[1;32m`, String.raw`in\n`])(
-  "fromHere shortens a path that directly follows %j",
+  "fromHere makes an absolute path relative even if it directly follows the escape sequence %j",
   (before) => {
     for (const folder of [process.cwd(), "/@app"])
       expect(fromHere(`${before}${folder}/a.js`)).toBe(`${before}a.js`);

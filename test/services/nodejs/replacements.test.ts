@@ -128,7 +128,7 @@ const KNOWN_DIFFERENCES: readonly RegExp[] = [
   /\.nodeTiming\.toJSON: missing/,
 ];
 
-test("each replaced function and class looks like the original, and can be called in the same ways", async () => {
+test("each simulated Node.js built-in has the same observable traits as the real one, apart from listed differences", async () => {
   const names = builtinModules.filter((name) => !SKIPPED_MODULES.test(name));
   const rootsOf = (load: (name: string) => unknown, global: object): object => ({
     ...Object.fromEntries(names.map((name) => [name === "console" ? "node:console" : name, load(name)])),

@@ -240,7 +240,7 @@ test.each<[string, (operation: string, fields: object) => unknown]>([
   expect(ask("POST /rpc", bodyOf("refund", { order })).status).toBe(0);
 });
 
-test("a recorded stub keeps orders with the same API key separate, each with its own nested ids", () => {
+test("a stub built from a recording returns each order's own total and payer id, even if the orders share an API key", () => {
   const key = "key=K8x2Lq91Zp";
   const { ask } = standIn([
     call(`POST /orders?${key}`, { amount: 250 }, { id: "7Hq2Lp9Xa4" }),

@@ -50,7 +50,7 @@ function requestOf(id: string, name: string, label: string, status = 200): TestR
   return { id, test: name, label, status, isRead: method === "GET", isAccepted: status < 400, ...sent };
 }
 
-describe("search input from recorded tests", () => {
+describe("choosing which requests recorded from tests to replay", () => {
   const ofKind = (kind: string, hasEffects = true): Replayed => ({ kind, hasEffects });
   const all = [
     [requestOf("any", "books", "POST /seats"), ofKind("book")],
@@ -108,7 +108,7 @@ describe("search input from recorded tests", () => {
     });
   });
 
-  test("prefers the request that a test is about over the same route in other tests' setup", () => {
+  test("keeps the only request of a test, even if 100 other tests call the same route as setup", () => {
     const setups = Array.from({ length: 100 }, (_, at) => [
       requestOf(`up${at}`, `t${at}`, "POST /users"),
       requestOf(`n${at}`, `t${at}`, "POST /notes"),

@@ -40,7 +40,7 @@ test("after only a race search, the summary counts the bug kinds that need rando
   expect(lastLine("calm")).toMatch(/^Not looked for: lost writes, undone deletes, races, .*leaks/);
 });
 
-test("every write that was never sent is named, however many there are", () => {
+test('the summary\'s "Never sent" line names all ten unsent write routes, and only counts the unsent read', () => {
   const writes = Array.from({ length: 10 }, (_, at) => `POST /${at}`);
   expect(testedLines([rowOf([], [], ["GET /a", ...writes])])).toContain(
     `Never sent: ${writes.join(", ")} and 1 more`,
@@ -54,7 +54,7 @@ test("the summary of an interrupted scale-out search says how many sequences it 
   ]);
 });
 
-test("the summary counts a write once across searches, and lists the writes not searched", () => {
+test("the summary counts a write route once even if two searches tested it, and lists the untested routes", () => {
   const writes = ["POST /a", "POST /b", "POST /c"];
   const counts = { pairs: 1, pairsInAll: 1, orders: 1, ordersExpected: 1, ordersInAll: 1, writes };
   const rows = [

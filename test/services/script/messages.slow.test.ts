@@ -107,7 +107,7 @@ test.each([
   },
 );
 
-test("a held message is delivered after its sender crashes, before the connection closes", () =>
+test("a message that a script holds back is delivered on release even if its sender crashed, and then the connection closes", () =>
   simulate(ONE, async (sim) => {
     const held = sim.hold("n-1", "n-2", COMMIT);
     const sent = sim.waitForMessage("n-1", "n-2", COMMIT);
@@ -203,7 +203,7 @@ test.each<[string, Script]>([
   expect(message).toMatch(new RegExp(pattern, "s"));
 });
 
-test("a pattern that matches in only some seeds gives a warning", async () => {
+test("a sim.hold pattern that matches no message in one of two seeds gives a warning", async () => {
   const warnings: string[] = [];
   await simulate({ ...ONE, seeds: 2, onUnchecked: (text) => void warnings.push(text) }, (sim) => {
     sim.hold("n-1", "n-2", COMMIT);

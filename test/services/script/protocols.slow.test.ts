@@ -9,7 +9,7 @@ const committers = { machines: { n: program("../../fixtures/exports/commit.mjs",
 describe.each(PROTOCOLS)("$name", ({ system, script, bug }) => {
   const options = { scenario: bug.scenario, sweepRunsMax: 0, report: false, onUnchecked() {} } as const;
 
-  test(`passes ${bug.scenario}`, async () => {
+  test(`without its planted bug passes the script ${bug.scenario}`, async () => {
     await simulate({ ...options, system: system(), seeds: 2 }, script);
   });
 

@@ -225,7 +225,7 @@ test.each([
   },
 );
 
-test("the setup repeats an offer for a second courier so that two claims can race", async () => {
+test("the race search offers a parcel to a second courier so that both can claim it concurrently", async () => {
   const routes: Routes = {
     ...couriers(() => true),
     async van({ write, read, body }) {
@@ -285,7 +285,7 @@ test.each([
   ["in one write", false, undefined],
   ["and then writes it again", true, "ship writes the same row, but no state was found in which both do"],
 ])(
-  "pay and ship on one row are a coverage gap only if pay writes twice: it changes the row %s",
+  "a race of pay and ship on one order is listed as untested only if pay writes it twice (pay changes it %s)",
   async (_, writesAgain, why) => {
     const pay: Routes[string] = async (handling) => {
       const [order] = await handling.read("orders");
@@ -302,7 +302,7 @@ test.each([
   },
 );
 
-test("competing requests are also found for the third row that a request changes in a table", async () => {
+test("the race search pairs two requests that conflict only on the third row that one of them updates", async () => {
   const routes: Routes = {
     async fill({ write }) {
       for (const id of [1, 2, 3]) await write({ bins: { id, count: 0 } });
@@ -321,7 +321,7 @@ test("competing requests are also found for the third row that a request changes
   expect(rivalsIn(catalog, "count")).toContain("fill, count: count + seal");
 });
 
-test("a read-modify-write of an expiring key is raced against itself", async () => {
+test("the race search runs two concurrent copies of a request that increments an expiring key", async () => {
   const hit: Routes[string] = async ({ read, write }) =>
     write({ [EXPIRING]: { id: 1, count: Number((await read(EXPIRING))[0]?.["count"] ?? 0) + 1 } });
   expect(rivalsIn(await racesOf({ hit }, post("hit")), "hit")).toEqual([": hit + hit"]);
@@ -399,7 +399,7 @@ test.each([
   expect(obligations).toMatchObject([{ request: "book", table: "events", why }]);
 });
 
-test("a reference inferred from a coincidentally equal id falls back to the recorded value", async () => {
+test("a field that was mistaken for a reference because it equalled an id is retried with its recorded value", async () => {
   const catalog = await racesOf(
     {
       room: creating("rooms"),
@@ -611,7 +611,7 @@ test("a one-time write is sent during login only in plans without checkpoints", 
   expect([earlier.received.length, current.received.length]).toEqual([1, 0]);
 });
 
-test("two returns of one product are raced, even though the two shipments are paired first", async () => {
+test("the race search orders and ships a product twice so that it can run two returns concurrently", async () => {
   expect(rivalsIn(await racesOf(SHOP, ...SHOPPING), "takeBack")).toContain(
     "product, order, pay, ship, order, pay, ship: takeBack + takeBack",
   );
@@ -723,7 +723,7 @@ test.each([
   },
 );
 
-test("a like is raced with the reciprocal like, even though that was not recorded", async () => {
+test("the race search runs two users liking each other concurrently, although only one like was recorded", async () => {
   const like: Routes[string] = async ({ body, find, write }) => {
     const own = body["$as"] === "friend" ? 2 : 1;
     await write({ likes: { id: own } });

@@ -29,9 +29,12 @@ test.each([
   ["a ceiling in the code", moving(0, 1, 100), 99],
   ["a ceiling in another table", moving(10, 1, 160, true), 149],
   ["a limit on the number of rows", counting(25), 24],
-])("the setup repeats a request until it is one short of %s", async (_, routes, countBefore) => {
-  expect(await surveyed(routes)).toEqual({ countBefore, untestedLimits: [] });
-});
+])(
+  "to race for the last free slot, the search first repeats a request until it is one short of %s",
+  async (_, routes, countBefore) => {
+    expect(await surveyed(routes)).toEqual({ countBefore, untestedLimits: [] });
+  },
+);
 
 test("the race search fails if two requests both take the last of 25 places", async () => {
   expect((await search("races", counting(25))).rules).toEqual(["both-accepted"]);
@@ -44,6 +47,9 @@ test.each([
   ["points that grow in fixed steps", moving(0, 10, 50_000), true],
   ["a counter", moving(0, 1), false],
   ["a balance that accepts any deposit", moving(50, "sent"), false],
-])("only a real but unreachable limit is reported as untested: %s", async (_, routes, isReported) => {
-  expect(await surveyed(routes)).toEqual({ countBefore: 0, untestedLimits: isReported ? ["POST /a"] : [] });
-});
+])(
+  "a route's limit is reported as untested if it is too large to reach, but not if it has none: %s",
+  async (_, routes, isReported) => {
+    expect(await surveyed(routes)).toEqual({ countBefore: 0, untestedLimits: isReported ? ["POST /a"] : [] });
+  },
+);

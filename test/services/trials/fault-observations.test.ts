@@ -141,7 +141,7 @@ test("a webhook delivery is recognized by its headers, its event id or its path"
   expect(eventIdIn(planned("{{post-z-1/body/id}}"), trial("/z"))).toBeUndefined();
 });
 
-test("possible webhooks and outgoing calls without a quantity are identified as uncertain cases", () => {
+test("a cookieless POST answered with 200 counts as a possible webhook, and an outgoing POST without a number is listed", () => {
   const posted = (more = {}, status = 200) =>
     seen([], {
       calls: [httpCall("/z", { from: "clients", body: { z: "a" }, ...more })],
@@ -258,7 +258,7 @@ test.each([
   ["mails", ["id"], false],
   ["z", [], false],
 ])(
-  "a secret that also appears in %s (key fields %j) marks its table as credentials: %s",
+  "whether a table counts as holding credentials when its secret is also in %s (key fields %j) is %s",
   (table, keyFields, expected) => {
     const effects = [
       added("y", { id: 1, k: SECRET }),

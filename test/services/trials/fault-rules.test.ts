@@ -790,7 +790,7 @@ test.each<[string, Story]>([
   expect(cause(story)).toBe(expected);
 });
 
-test("warnings about the same missing effect share one cause, whichever fault produced them", () => {
+test("two warnings about the same unsent mail are grouped under one cause, even if different faults produced them", () => {
   const unsent = cause({ whole: [a, mail], left: [a], ...OK });
   expect(cause({ ...halfDone, whole: [a, mail], fault: "kill" })).toBe(unsent);
   expect(cause({ whole: [a, b], left: [a], ...OK })).not.toBe(unsent);

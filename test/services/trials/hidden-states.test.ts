@@ -6,7 +6,7 @@ import { defined } from "../../support/defined.ts";
 import { call } from "./race-data.ts";
 import { BOOT, catalogOf, listing, type Routes, search, sourceOf, tryAll } from "./scripted-site.ts";
 
-test("the race search tries an atomic write once, and skips a write with no effect", async () => {
+test("the race search runs a single atomic write in only one order, and skips a route that writes nothing", async () => {
   const { catalog, pairs } = await search("races", {
     "POST /a": ({ write, body }) => write({ a: body }),
     "POST /b": () => Promise.resolve(200),

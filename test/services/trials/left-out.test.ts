@@ -149,12 +149,15 @@ describe("logsOf", () => {
       ["POST /zub grant"],
     ],
     ["another token", [usage([called("POST /token", { card: "x" })])], []],
-  ])("decides whether a table is a log to exclude from comparison: %s", (_, usages, expected) => {
-    const found = logsOf(usages, (table) => table);
-    expect(found.map((log) => `${log.table} ${log.reason}${log.isOnlyForRaces ? " in races" : ""}`)).toEqual(
-      expected,
-    );
-  });
+  ])(
+    "decides from its use whether a table is a mere log that race checks should ignore: %s",
+    (_, usages, expected) => {
+      const found = logsOf(usages, (table) => table);
+      expect(
+        found.map((log) => `${log.table} ${log.reason}${log.isOnlyForRaces ? " in races" : ""}`),
+      ).toEqual(expected);
+    },
+  );
 });
 
 describe("bookkeeping columns (versions and timestamps)", () => {

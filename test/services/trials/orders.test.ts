@@ -97,7 +97,7 @@ describe("profileOf", () => {
     expect([[...reads], [...writes], calls.length]).toEqual([["user:*"], ["b", "c"], 3]);
   });
 
-  test("excludes the calls, waits and writes of other requests", () => {
+  test("describes one request only, without the database calls, waits and writes of another request", () => {
     const seen = observed(["w a"], { tables: ["c"], waits: ["thread"] });
     const other = { ...seen.answers[0], operation: "B#2" } as TrialResponse;
     expect(profileOf({ ...seen, answers: [...seen.answers, other] }, 1, isIgnored)).toMatchObject({
@@ -317,11 +317,11 @@ describe("choice of request pairs", () => {
     expect(names.slice(3)).toEqual(["a + b", "a + c", "b + c"]);
   });
 
-  test("a write that needs a preceding request is not paired with another resource", async () => {
+  test("pairs a write that has a setup request only with itself, not with the same write on another resource", async () => {
     expect(await namesOf([{ ...edit, before: [requestOf("b")] }], ["resource=1"])).toEqual(["a + a"]);
   });
 
-  test("a single-statement write is not paired, and a read is paired with itself only from three calls", async () => {
+  test("skips a write with one statement, and pairs a read with itself only if it makes at least three database calls", async () => {
     const reads = [
       ["r t", "r t"],
       ["r t", "r t", "r t"],

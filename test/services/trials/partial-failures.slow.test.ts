@@ -112,7 +112,7 @@ test("the search finds an hourly job's race and stuck row, and a failed start wi
   expect(code).toBe(1);
 });
 
-test("the search passes the fixed variant of the service with the hourly job", async () => {
+test("the partial-failure search finds no bug in the corrected example service that has an hourly job", async () => {
   const { code, text } = await searchHolds("fixed");
   expect(text).toMatch(/\(job of api on holds\) [- ]*4\/4 .*\(start without db\) [- ]*1\/1 /);
   expect(code).toBe(0);

@@ -43,7 +43,7 @@ describe("a quota in an expiring key", () => {
     },
   );
 
-  test("passes despite lost increments if the counter enforces no limit", async () => {
+  test("with lost increments is not reported as a race if no request is ever refused for exceeding it", async () => {
     expect((await search("races", quota(Infinity, "overwrites"))).rules).toEqual([]);
   });
 });

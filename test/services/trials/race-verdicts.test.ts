@@ -450,12 +450,15 @@ test("races.md lists every race rule in order, with its severity", () => {
 test.each([
   ["stale-read", seen([200, 200], renaming, shows({ n: 0 })), summed],
   ["partial-effect", seen([200, 500], changed({ n: 0 }, { n: 2 })), counts],
-])("judge returns %s even before each request has been run on its own", (rule, race, { orders }) => {
-  const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
-  expect(
-    judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
-  ).toMatchObject({ kind: rule });
-});
+])(
+  "a race gets the verdict %s from sequential runs alone, without running each request by itself",
+  (rule, race, { orders }) => {
+    const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
+    expect(
+      judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
+    ).toMatchObject({ kind: rule });
+  },
+);
 
 test.each([
   ["repeats it too", numbered(1, 1), "other-state"],

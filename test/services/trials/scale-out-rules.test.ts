@@ -31,11 +31,14 @@ test.each([
   [[200], [302], ["refused-by-replica"]],
   [[200, 409, 200], [200, 200, 404], ["accepted-by-replica"]],
   [[201, 409], [200, 422], []],
-])("scale-out rules compare the write statuses %j on one instance with %j on two", (one, all, rules) => {
-  expect(
-    rulesOf({ writes: one.map((each) => answer(each)) }, { writes: all.map((each) => answer(each)) }),
-  ).toEqual(rules);
-});
+])(
+  "write statuses %j on one instance and %j on two are reported only if a replica changes what is accepted",
+  (one, all, rules) => {
+    expect(
+      rulesOf({ writes: one.map((each) => answer(each)) }, { writes: all.map((each) => answer(each)) }),
+    ).toEqual(rules);
+  },
+);
 
 test.each<[string, Data[], Data[], boolean]>([
   ["a cached value", [1, 2, 2], [1, 1, 1, 2], true],

@@ -39,7 +39,7 @@ async function confirmed(scenario: TrialScenario, routes: Routes) {
   return { pair, ...(await tryAll(routes, catalog, { pairs: [pair] })) };
 }
 
-describe("verification reads", () => {
+describe("the reads that check a service's state after a trial", () => {
   /** It has a call of its own, so that only its answers show the cache. */
   const cached = (refills: boolean): Routes => ({
     ...base,
@@ -74,7 +74,7 @@ describe("verification reads", () => {
     expect(rules).toEqual([rule]);
   });
 
-  test("a stale read is found in a cache filled during setup, despite a session lookup", async () => {
+  test("find a stale cached value even if the cache was filled during setup", async () => {
     const warm = cached(true);
     const routes: Routes = {
       ...warm,
@@ -128,7 +128,7 @@ describe("confirmation of suspected failures", () => {
     expect(rules).toEqual(["lost-update"]);
   });
 
-  test("a race that depends on state left by earlier attempts stays unconfirmed", async () => {
+  test("a suspected race that depends on memory left by earlier attempts is marked as unconfirmed", async () => {
     const routes: Routes = {
       ...base,
       async "POST /a"(handling) {
@@ -145,7 +145,7 @@ describe("confirmation of suspected failures", () => {
     expect(pairs).toMatchObject([{ isSuspect: false, isUnconfirmed: true }]);
   });
 
-  test("search mode describes only the first warning of each cause", async () => {
+  test("the race search reports one finding for several warnings with the same cause", async () => {
     const routes: Routes = {
       async "POST /a"({ read, write }) {
         const before = await read("a");

@@ -253,7 +253,7 @@ describe("the partial-failure search", () => {
     },
   );
 
-  test("a read common to all routes gets faults in only two of them", async () => {
+  test("injects faults into a database read that three routes share in only two of those routes", async () => {
     const guarded =
       (table: string): Routes[string] =>
       ({ read, write }) =>

@@ -80,11 +80,14 @@ test.each([
   ],
   ["a ledger row without its debit", [ledger, debit], 5],
   ["a lost ledger row beside a best-effort total", [debit, caught(total), ledger], 5],
-])("%s is reported as amounts-in-part", async (_, steps, sent) => {
-  expect(await rulesOf(steps, sent)).toContain("amounts-in-part");
-});
+])(
+  "a failed request that leaves %s is reported as a partial money transfer (amounts-in-part)",
+  async (_, steps, sent) => {
+    expect(await rulesOf(steps, sent)).toContain("amounts-in-part");
+  },
+);
 
-test("a debit that is stored together with its ledger row passes", async () => {
+test("the partial-failure search reports nothing for a debit that is stored atomically with its ledger row", async () => {
   expect(await rulesOf([atomicDebit], 5)).toEqual([]);
 });
 
@@ -112,7 +115,7 @@ test.each([
   ["a best-effort log beside a ledger row", [posting, caught(log)]],
   ["a counter", [debit, counter]],
   ["a log without the amount", [debit, log]],
-])("losing %s is only a warning", async (_, steps) => {
+])("a request that fails halfway and loses %s gets a warning, not a violation", async (_, steps) => {
   const rules = await rulesOf(steps, 5);
   expect(rules.filter((rule) => !["leftover", "optional-part-lost"].includes(rule))).toEqual([]);
   expect(rules).not.toEqual([]);

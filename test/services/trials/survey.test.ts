@@ -30,7 +30,7 @@ const needing =
   async ({ read, write, body }) =>
     (await read(needed)).length === 0 ? status : write({ [table]: body });
 
-describe("the route survey that precedes a search", () => {
+describe("probing each route before a search", () => {
   test("finds each request's prerequisite requests, and records the status of those always rejected", async () => {
     const { states, refused } = await surveyed({
       "POST /c": needing("b", "c"),
@@ -211,7 +211,7 @@ describe("the route survey that precedes a search", () => {
     expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
   });
 
-  test("caps the amount at 100 for a request whose work grows with the amount", async () => {
+  test("sends an amount of at most 100 to a route that stores more data for larger amounts", async () => {
     let largest = 0;
     const routes: Routes = {
       "POST /a"({ write, body }) {

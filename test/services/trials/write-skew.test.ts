@@ -36,15 +36,18 @@ test.each([
   ["2031-03-01T10:00:00Z", "2031-03-01T12:00:00Z"],
   ["2031-03-01", "2031-03-02"],
   ["10:00", "11:00"],
-])("a booking from %s to %s is raced with one that overlaps it", async (starts, ends) => {
-  const routes = bookings((time) => !/:(?:15|30)/.test(time));
-  expect(await racesOf(routes, { "POST /bookings": { starts, ends } })).toEqual({
-    causes: ["both-accepted: bookings"],
-    unraced: [],
-  });
-});
+])(
+  "the race search finds a double booking when it sends a request that overlaps the one from %s to %s",
+  async (starts, ends) => {
+    const routes = bookings((time) => !/:(?:15|30)/.test(time));
+    expect(await racesOf(routes, { "POST /bookings": { starts, ends } })).toEqual({
+      causes: ["both-accepted: bookings"],
+      unraced: [],
+    });
+  },
+);
 
-test("a booking is reported as not raced if no overlapping time is accepted", async () => {
+test("the race search reports a booking route as untested if the service accepts no request for an overlapping time", async () => {
   const routes = bookings((time) => ["10:00", "12:00"].includes(time));
   expect(await racesOf(routes, { "POST /bookings": { starts: "10:00", ends: "12:00" } })).toEqual({
     causes: [],

@@ -129,7 +129,7 @@ test("response validation honours nullable, writeOnly, exclusiveMinimum and recu
   expect(check(pet, {})).toBeDefined();
 });
 
-describe("created resources", () => {
+describe("the OpenAPI workload", () => {
   const item = { get: {}, patch: {}, delete: {} };
   const links = { read: { operationId: "job", parameters: { code: "$response.body#/a/b" } } };
   const paths = {
@@ -175,7 +175,7 @@ describe("created resources", () => {
   ];
   const deletion = (answer = {}): Step => ["DELETE /categories/{id}", { path: { id: 7 } }, answer];
 
-  test("supply their ids to later paths and bodies", () => {
+  test("uses the ids of created resources in later paths and bodies", () => {
     const filled = after(category, note).ids.fill(
       named("PATCH /categories/{category}/notes/{noteSlug}"),
       { body: { category_id: 1 } },
@@ -184,7 +184,7 @@ describe("created resources", () => {
     expect(filled).toEqual({ path: { category: 7, noteSlug: "hi" }, body: { category_id: 7 } });
   });
 
-  test("are checked in time linear in the number of requests", () => {
+  test("checks created resources in time linear in the number of requests", () => {
     const readsWith = (count: number): number => {
       let reads = 0;
       const exchanges = Array.from({ length: count }, (_, at): Exchange => {
@@ -228,7 +228,7 @@ describe("created resources", () => {
     ],
     ["a reused id", [category, deletion(), category], ["/categories/7"]],
     ["a time to live", [["POST /categories", {}, { body: { id: 1, expiresIn: 90 } }]], []],
-  ])("expected to be readable are determined correctly after %s", (_, steps, expected) => {
+  ])("knows which created resources must still be readable after %s", (_, steps, expected) => {
     expect(after(...steps).expected).toEqual(expected);
   });
 });

@@ -110,7 +110,7 @@ describe("a replay in which each table has different ids", () => {
     });`,
   );
 
-  test("corrects wrong id references, keeps a correct one, and reports one that has no source", async () => {
+  test("relinks two requests to the order's id, and reports the request whose id no response supplies", async () => {
     const { learnedLinks, lines, outcomes } = await prove(file);
     // The service rejects a wrong id for the payment. For the shipment it only changes nothing.
     expect(

@@ -121,25 +121,28 @@ test("the wiki session also replays from curl commands, which have no responses"
 test.each([
   ["two-routes", ["/claim", "/redeem"], ["POST /claim", "POST /redeem"]],
   ["one-route", ["/claim?seat=1", "/claim?seat=2"], ["POST /claim"]],
-])("writes that work only once count as working writes: %s", async (name, paths, writes) => {
-  const server = fileOf(
-    "once.mjs",
-    `import { createServer } from "node:http";
+])(
+  "a write request that succeeds once and then gets 409 still counts as working: %s",
+  async (name, paths, writes) => {
+    const server = fileOf(
+      "once.mjs",
+      `import { createServer } from "node:http";
     const used = new Set();
     createServer(({ url }, response) => {
       response.writeHead(used.has(url) ? 409 : 201).end();
       used.add(url);
     }).listen(3000);`,
-  );
-  const steps = paths.map((path, at) => `  - name: step-${at}\n    request: POST ${path}\n`);
-  fileOf(`${name}.yaml`, `requests:\n${steps.join("")}`);
-  const { plan, options } = await drawn(systemOf(`${name}.yaml`, resolve(server)), "calm");
-  expect(await options.system.trials?.findPairs(plan.policy, "races")).toMatchObject({
-    requests: { writes, searchable: writes, worked: expect.arrayContaining(writes) },
-  });
-});
+    );
+    const steps = paths.map((path, at) => `  - name: step-${at}\n    request: POST ${path}\n`);
+    fileOf(`${name}.yaml`, `requests:\n${steps.join("")}`);
+    const { plan, options } = await drawn(systemOf(`${name}.yaml`, resolve(server)), "calm");
+    expect(await options.system.trials?.findPairs(plan.policy, "races")).toMatchObject({
+      requests: { writes, searchable: writes, worked: expect.arrayContaining(writes) },
+    });
+  },
+);
 
-test("two recorded numbers that are both named id keep their own values", async () => {
+test("a replayed request keeps its recorded id of 9, although an earlier request sent 5 in a field of the same name", async () => {
   const server = fileOf(
     "amounts.mjs",
     `import { createServer } from "node:http";

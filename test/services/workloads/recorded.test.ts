@@ -352,7 +352,7 @@ test("a recording over 500 MB is rejected without being read", async () => {
   await expect(written(path)).rejects.toThrow("FILE: it is larger than the limit of 500 MB");
 });
 
-test("a client-chosen collection name is linked in later paths, and a second login is not a sign-up", async () => {
+test("importing a recording reuses the collection name that the client sent in later paths, and extracts a repeated login's credentials", async () => {
   const login = entry("POST /enter", { user: "marta", password: "Hunter2" }, {});
   const { requests, variables } = await written(
     harOf(
@@ -366,7 +366,7 @@ test("a client-chosen collection name is linked in later paths, and a second log
   expect(variables).toEqual({ CACHE_SIM_USER: "marta", CACHE_SIM_PASSWORD: "Hunter2" });
 });
 
-test("a small id is linked only in a field named after the route that created it", async () => {
+test('a recorded id of 20 from POST /items becomes a reference in a later "item" field, but not in a "count" field', async () => {
   const { requests } = await written(
     harOf(entry("POST /items", {}, { id: 20 }), entry("POST /orders", { item: 20, count: 20 }, {})),
   );
@@ -492,7 +492,7 @@ describe("a secret in a recording", () => {
   });
 });
 
-test("a password form that yields no session is not a login, and a server-issued password is linked", async () => {
+test("a recorded password form that returns no session is not taken for a login, and a password from a response is reused", async () => {
   const sets = { "set-cookie": "language=en" };
   const { signIn, requests } = await written(
     harOf(

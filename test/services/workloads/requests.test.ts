@@ -216,13 +216,13 @@ describe("requests generated for a search", () => {
       { lines: [{ _id: "string", name: "string" }] },
       { lines: [{ _id: "p1" }] },
     ],
-  ])("refer to seed data %s", async (_, others, shape, expected, style = 0) => {
+  ])("use ids from the service's seed data (case: %s)", async (_, others, shape, expected, style = 0) => {
     const table = { ...others, "GET /products": null, "POST /orders": shape };
     const bodyOf = await prepared(table, { "get-products": seeds });
     expect(bodyOf("post-orders", { style })).toMatchObject(expected);
   });
 
-  test("keep a shared resource's id even when the second resource is requested", async () => {
+  test("use the first product's id instead of the second's when that product is marked as shared", async () => {
     const table = { "GET /products": null, "POST /orders": { productId: "string" } } as const;
     const bodyOf = await prepared(table, { "get-products": seeds });
     expect(bodyOf("post-orders", { resource: 1 })).toEqual({ productId: "p2" });

@@ -164,7 +164,7 @@ describe("a response", () => {
   test.each<object>([
     having(ref("Id")),
     { anyOf: [{ ...ref("Account"), ...needs("name") }, needs("password")] },
-  ])("must have the required field of %j", (schema) => {
+  ])("that is an empty object does not fit the schema %j, which requires a field", (schema) => {
     expect(described(schema).fits({})).toBe(false);
   });
 });

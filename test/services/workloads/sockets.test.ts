@@ -49,7 +49,7 @@ test.each([
   ).toBe(status);
 });
 
-test("socket.io polling yields the handshake and each event, even if an ack is seen first", () => {
+test("recorded socket.io long polling is turned into connect and emit requests, even if an ack precedes its event", () => {
   const sockets = new SocketRequests();
   function poll(method: string, text: string) {
     const [url, body] = ["http://localhost/io/?EIO=4&transport=polling&sid=s&t=x&team=a", btoa(text)];

@@ -432,7 +432,7 @@ describe("report output formats", () => {
     expect(summary.match(/^ {2}npx cache-sim replay .*$/gm)).toHaveLength(shownCount);
   });
 
-  test("a baseline finding is new in another scenario, and still matches a baseline without fingerprints", () => {
+  test("a known finding counts as new in another scenario, but not when the baseline merely lacks fingerprints", () => {
     const moved = { ...whole, rows: whole.rows.map((row) => ({ ...row, scenario: "another" })) };
     expect(compareWith(moved, whole).news).toHaveLength(comparison.news.length);
     const plain = whole.rows.map((row) => ({

@@ -9,7 +9,7 @@ test.each([
   [[], ""],
   [["large objects on db"], ", but unable to see changes to large objects on db"],
   [["a", "b", "c", "d", "e", "f"], ", but unable to see changes to a, b, c, d and 2 more"],
-])("a passing verdict names the uncaptured data %j once for all searches", (uncaptured, text) => {
+])("a passing verdict says once that it could not observe changes to %j", (uncaptured, text) => {
   const rows = (["races", "partial-failures"] as const).map(
     (scenario) => ({ tally: pairCounts({ ...EMPTY, scenario, uncaptured }, null, {}) }) as CampaignRow,
   );

@@ -77,7 +77,7 @@ describe("a bound over all runs", () => {
     expect(missedExpectations([tally("availability >= 99.5%", figures)], "runs")).toEqual([]);
   });
 
-  test("names a seed that has run when no run has anything to measure", () => {
+  test("is reported with a seed that actually ran, even if no run produced a sample", () => {
     const gates = [tally("read-p99 < 9ms", [{ kind: "samples", values: [] }])];
     const behaviour = { features: [], transitions: [[5, 8] as const, [9, 7] as const] };
     const names = { scenario: "s", policy: "p", replication: 3, isComplete: true };
@@ -105,7 +105,7 @@ describe("a bound over all runs", () => {
   });
 });
 
-describe("a bound on each run", () => {
+describe("an expected limit on a metric of each run", () => {
   const figures = [1200, 3100, null].map((value): Figure => ({ kind: "value", value }));
   const expectation = expectationWith("recovery <= 3s");
   const endless = { ...expectation, measure: { ...expectation.measure, isEndless: () => true } };
@@ -133,7 +133,7 @@ describe("a bound on each run", () => {
     expect(missedExpectations(merged, "runs")[0]).toMatchObject({ seedCount: 2, seed: 9 });
   });
 
-  test("tolerates a run without a measurement, but not a whole campaign without one", () => {
+  test("is not failed by one run that lacks the metric, but fails if no run of the campaign has it", () => {
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: 3000 }, 1), "whole")).toEqual([]);
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "runs")).toEqual([]);
     expect(missedExpectations(tallyWith(calm, { kind: "value", value: null }, 1), "whole")).toHaveLength(1);

@@ -175,7 +175,7 @@ describe("faults", () => {
     await expectMeasures(withPartition(plan, 2990, 6910), { recovery: [40, 1] });
   });
 
-  test("clients that are blocked by an outage do not hide it from availability", async () => {
+  test("measured availability is 60% if writes fail for 4 of 10 seconds, even though clients are blocked meanwhile", async () => {
     // Writes fail if they are due more than a deadline before the restart: for 4 of 10 seconds.
     const plan = planWith("chain", { workload: even(30, { mix: { set: 1 } }), faults: [crash("n1", 3, 8)] });
     await expectMeasures(plan, {
@@ -312,7 +312,7 @@ describe("lost writes", () => {
 });
 
 describe("hits", () => {
-  test("the hit ratio is the chance of a write within the last TTL", async () => {
+  test("the measured hit ratio matches the probability that a key was written within the last TTL", async () => {
     // Each key gets 10 writes a second, and a value lives for 0.1 s.
     const workload = { rate: 400, keys: 20, mix: { get: 1, set: 1 }, ttl: { lasts: "100ms" } };
     await expectMeasures(planWith("abd", { cluster: ONE, workload }), {
@@ -453,7 +453,7 @@ describe("cost", () => {
     await expectMeasures(plan, { bytes: [20_000, 500], syncs: [3, 0.2], records: 3, "records-peak": 3 });
   });
 
-  test("the machine with all clients has all of their CPU time", async () => {
+  test("cpu-skew is 3 when one of three machines serves all clients", async () => {
     await expectMeasures(writes({}, { cpu: { operation: "1ms" } }), { "cpu-skew": 3 });
   });
 
@@ -520,17 +520,20 @@ describe("an origin database behind the cache", () => {
     ["finish", 500 + 300],
     ["skip", 200 + 300],
     ["cancel", 300],
-  ])("with abandoned: %s serves a request after a burst in %i ms", async (abandoned, latencyMs) => {
-    // Five queries of 300 ms arrive at 1 s. At their timeout, the fourth has 200 ms left, and the fifth waits.
-    const plan = originPlan(10, { origin: { concurrency: 1, serviceTime: "300ms", abandoned } });
-    const operations = plan.operations
-      .slice(0, 6)
-      .map((each, index) => ({ ...each, atMs: index < 5 ? 1000 : 2000 }));
-    expect((await requestsOf({ ...plan, operations })).at(-1)).toMatchObject({
-      result: "ok",
-      returnUs: (2000 + latencyMs) * 1000,
-    });
-  });
+  ])(
+    "that must %s timed-out queries serves the next request after a burst in %i ms",
+    async (abandoned, latencyMs) => {
+      // Five queries of 300 ms arrive at 1 s. At their timeout, the fourth has 200 ms left, and the fifth waits.
+      const plan = originPlan(10, { origin: { concurrency: 1, serviceTime: "300ms", abandoned } });
+      const operations = plan.operations
+        .slice(0, 6)
+        .map((each, index) => ({ ...each, atMs: index < 5 ? 1000 : 2000 }));
+      expect((await requestsOf({ ...plan, operations })).at(-1)).toMatchObject({
+        result: "ok",
+        returnUs: (2000 + latencyMs) * 1000,
+      });
+    },
+  );
 
   test("that hangs for 2 s at half load has drained its queue 2 s later", async () => {
     // The backlog is 100 queries. Request n after the fault waits 1000 - 10n ms. The last to wait over a quarter
@@ -560,7 +563,7 @@ describe("an origin database behind the cache", () => {
     expect([2700, 2900, 4000, 4600].map(latencyMs)).toEqual([200, 100 + 400, 800, 400 + 100]);
   });
 
-  describe("while down for 70 requests", () => {
+  describe("an origin database that is down for 70 requests", () => {
     async function failures(retries: object) {
       const faults = during(0, 9, { kind: "origin-outage" });
       return requestsOf(
@@ -581,7 +584,7 @@ describe("an origin database behind the cache", () => {
       expect([sorted[0], sorted[69]]).toEqual([expect.closeTo(55, -1), expect.closeTo(95, -1)]);
     });
 
-    test("receives the retry budget's initial burst, then one retry per ten requests", async () => {
+    test("gets 10 initial retries and then one per ten requests, under a 10% retry budget", async () => {
       const requests = await failures({ count: 3, budget: "10%" });
       expect(requests.reduce((sum, { attempts }) => sum + attempts - 1, 0)).toBe(10 + Math.floor(69 / 10));
     });
@@ -612,12 +615,15 @@ describe("an origin database behind the cache", () => {
   test.each([
     ["cache-aside", 0],
     ["getOrLoad", 0.95],
-  ])("that is slower than the timeout leaves %s with the availability %d", async (reads, share) => {
-    // Only a load outlives its caller. It ends after 1450 ms, too late for five requests.
-    await expectMeasures(originPlan(10, { origin: { serviceTime: "1450ms" }, application: { reads } }), {
-      availability: share,
-    });
-  });
+  ])(
+    "that is slower than the client's timeout gives %s reads an availability of %d",
+    async (reads, share) => {
+      // Only a load outlives its caller. It ends after 1450 ms, too late for five requests.
+      await expectMeasures(originPlan(10, { origin: { serviceTime: "1450ms" }, application: { reads } }), {
+        availability: share,
+      });
+    },
+  );
 
   test("gets no query behind a warm cache, and one for each key that was left cold", async () => {
     const workload = { keys: 8 };
@@ -646,7 +652,7 @@ describe("an origin database behind the cache", () => {
     await expectMeasures(plan, { availability: 0.28, "hit-ratio": 0.28 });
   });
 
-  describe("with one write at 6 s", () => {
+  describe("an origin database that gets one write at 6 s", () => {
     function withWrite(plan: Plan): Plan {
       const write = { f: "set", input: { value: "new" } };
       return {
@@ -665,7 +671,7 @@ describe("an origin database behind the cache", () => {
       });
     });
 
-    test("stays newer than the cache if the writer times out before it invalidates", async () => {
+    test("leaves all later cache reads stale if the writer times out before it invalidates the key", async () => {
       // The write commits at 6010 ms. The last of the 49 later reads is due at 10900 ms.
       await expectMeasures(withWrite(originPlan(10, { application: { warm: true, timeout: "5ms" } })), {
         "origin-stale-reads": 49 / 99,

@@ -188,7 +188,7 @@ describe("measures", () => {
     expect(measured("convergence", outcome(lines))).toBeNull();
   });
 
-  test("an outage does not include the time until the key is used again", () => {
+  test("write-outage counts only the failed write's 10 ms, not the idle time until the key's next write", () => {
     const lines = [
       "c1 set a 110..120! key=k1",
       "c1 set b 150..160 key=k1",
@@ -210,7 +210,7 @@ describe("measures", () => {
     expect(measured("load-skew", outcome([]))).toBe(1.5);
   });
 
-  test("a real quorum run has the expected latency, and its arrivals add up to the delivered messages", async () => {
+  test("a quorum run over 5 ms links measures 10 ms latency, and per-machine arrivals sum to the delivered messages", async () => {
     const plan = cachePlan({
       policy: "quorum",
       operations: [

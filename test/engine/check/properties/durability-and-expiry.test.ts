@@ -46,6 +46,6 @@ test("histories of a correct register never show a lost write", () => {
   expect(countViolations(acknowledgedWritesSurvive, genuine(options))).toBe(0);
 });
 
-test("the counterexample of an expired hit is a violation on its own", () => {
+test("the operations cited for a read of an expired value still violate no-expired-hit when checked alone", () => {
   expect(countViolations(createNoExpiredHit(), wild)).toBeGreaterThan(30);
 });

@@ -136,7 +136,7 @@ describe("the linearizability checker with clock skew", () => {
     const check = (history: History) => strict.check(record(history, { clockSkewMs }));
     const isRight = (history: History) => isLinearizable(history, "strict", 2 * clockSkewMs);
 
-    test("reports only real violations, with counterexamples that are violations on their own", () => {
+    test("reports only histories that brute force also rejects, each with a counterexample that fails when checked alone", () => {
       const counts = tally(wild, (history) => {
         const [violation] = check(history);
         if (violation === undefined) return isRight(history) ? "right" : "overlooked";

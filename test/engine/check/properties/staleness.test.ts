@@ -86,7 +86,7 @@ test("staleness Δ is the smallest shift of the gets that makes the history line
   assertOrder(staleCount, ">", 100);
 });
 
-test("versions behind counts the writes that completed between a get's write and the get", () => {
+test('a stale read\'s "versions behind" is the number of newer writes that completed before the read began', () => {
   let staleCount = 0;
   const property = fc.property(wild, (operations) => {
     const most = staleness(operations)?.mostBehind ?? null;

@@ -237,7 +237,7 @@ test("an unknown isolation level gets a spelling suggestion", () => {
   expect(whyNoLevel("serializble")).toMatch(/got "serializble"; did you mean "serializable"\?$/);
 });
 
-test("a forbidden cycle is found before or after 25 cycles that the level allows", async () => {
+test("under read committed, one G1c cycle is reported even among 25 permitted write-skew cycles", async () => {
   const skews = Array.from({ length: 25 }, (_, n) => [
     `a${n}& append x${n} 1, r y${n} nil`,
     `b${n}& append y${n} 1, r x${n} nil`,

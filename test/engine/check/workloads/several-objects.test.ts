@@ -22,7 +22,7 @@ test.each([
   expect(await judge(sequence(...calls))).toEqual({ verdict, anomalies });
 });
 
-test("--initial sets the bank's total, and a wrong total is unknown under read committed", async () => {
+test("bank balances that do not sum to --initial are a violation, but give the verdict unknown under read committed", async () => {
   const text = sequence(
     "read -> {0 24, 1 24}",
     "transfer {:from 0, :to 1, :amount 4}",

@@ -36,7 +36,7 @@ describe("the behaviour coverage of a run", () => {
     expect(third).toEqual(second);
   });
 
-  test("lists faults and state changes as features", () => {
+  test("has one entry for the crash and one for the change from healthy to degraded", () => {
     expect(story("n1", "n2").features).toEqual(["fault/crash", "state/health healthy>degraded"]);
   });
 

@@ -50,7 +50,7 @@ test("code is attributed to an operation until the next request, except while re
   expect(use.take()).toEqual({ operations: new Set(["B"]), code: new Set(["b"]) });
 });
 
-test("ranOnce lists code that ran for only one request, until its process exits", () => {
+test("code coverage lists a function that only one request ran, and forgets it when its process exits", () => {
   const { use, process, run, send } = started();
   send("A")();
   run("a", "lazy", "lazy");
