@@ -105,7 +105,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(here!.get("a"))).toEqual({ items: [1, 2] });
   });
 
-  test("counts a read only once on a node that is unaware of the clear", async () => {
+  test("counts one miss for each read on a node that has not yet heard of the clear", async () => {
     const [here, there] = start();
     await cluster.await(here!.set("a", 1));
     await cluster.await(there!.clear());

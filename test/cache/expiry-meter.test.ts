@@ -62,7 +62,7 @@ test("with three replicas, the tolerance for late expiry grows by seven times th
   expect(allowanceUs(touched)).toBe(allowanceUs([], 2));
 });
 
-test("the expiry allowance ignores message delays measured for a node's previous incarnation", () => {
+test("the tolerance for late expiry ignores delays of messages that a node sent before it restarted", () => {
   const { boot, send, allowanceUs } = meterOf();
   const a = boot("a");
   const nothingUs = allowanceUs();

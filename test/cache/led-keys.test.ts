@@ -3,7 +3,7 @@ import { NO_HOOKS } from "../../src/base/hooks.ts";
 import { policyNamed } from "../../src/index.ts";
 import { createCluster } from "./cluster.ts";
 
-test("pruning a primary's table of led keys does not change the LRU eviction order", async () => {
+test("a primary that prunes its bookkeeping of keys still evicts the least recently used value", async () => {
   const cluster = createCluster(1, {
     policy: policyNamed("async-primary"),
     eviction: "lru",

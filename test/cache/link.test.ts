@@ -120,7 +120,7 @@ test("a link suppresses repeats of a request while a long response is arriving",
   expect(events.slice(2)).toEqual(["0 has 1000000 bytes", "1 has 1000 bytes"]);
 });
 
-test("a link still resends a request now and then while long messages arrive continuously", async () => {
+test("a connection busy receiving long messages still sends a repeated request again, but at most once per long message", async () => {
   const { events, link, other, pass } = connect(100_000);
   const sendLong = (): void => other.send(new Uint8Array(333_333));
   sendLong();

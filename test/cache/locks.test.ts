@@ -229,7 +229,7 @@ describe("a lock", () => {
 describe("the bounded table of observed locks", () => {
   const text = (token: number) => writeLock({ token, ttlMs: TTL_MS, renewals: 0 });
 
-  test("keeps the entries that are being polled when it is full, so that they can expire", () => {
+  test("does not evict locks that are still being polled when it is full, so their expiry is still noticed", () => {
     const clock = createControlledClock();
     const seen = createSeenLocks(clock, 2);
     const ask = () => ["a", "b", "c"].map((key) => seen.isOver(key, text(1)));

@@ -304,7 +304,7 @@ describe("a paxos acceptor's promise table", () => {
     expect(promises.obstacle("k", ballot(7, "n1"))).toBeNull();
   });
 
-  test("distinguishes an accepted record from a copied record whose ballot is below the promise", () => {
+  test("does not count a record as voted for if it was copied in with a ballot below the promised one", () => {
     const { promises, hold } = start();
     const voted = recordOf(ballot(2));
     hold(voted);

@@ -60,7 +60,7 @@ test("fetching a peer's records does not count as complete if membership changes
   expect(onEnd).not.toHaveBeenCalled();
 });
 
-test("a pull completes only once the store has capacity for all its records", () => {
+test("fetching a peer's records completes only when a retry can store all of them", () => {
   const { host, notePulled, answer, keep } = createHost();
   const onEnd = vi.fn<() => void>();
   const pulls = createPulls(host);

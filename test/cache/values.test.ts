@@ -164,7 +164,7 @@ describe("a custom serializer", () => {
     await expect(read).rejects.toMatchObject({ code: "invalid-value" });
   });
 
-  test("reads default-format values, while nodes without it reject and reload its values", async () => {
+  test("can read values in the default format, while a node without it gets unreadable-value and can load the key again", async () => {
     cluster = createCluster(2);
     await cluster.await(cluster.node("n1").set("old", [1]));
     const transport = cluster.network.join("n2");

@@ -163,7 +163,7 @@ describe("versions", () => {
     );
   });
 
-  test("revisions keep increasing when touch numbers pass 2^32", () => {
+  test("each touch still gives a newer version once the touch counter passes 2^32", () => {
     const value: Version = { counter: 7, node: "n2", incarnation: 1 };
     for (const used of [2 ** 32 - 4, 2 ** 32, 2 ** 40]) {
       const revisions = createRevisions("n1", 1);

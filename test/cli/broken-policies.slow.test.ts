@@ -36,7 +36,7 @@ describe("a policy that kills or hangs every run", () => {
       3,
     ),
   )(
-    "is reported with a replay command while other policies still run: it $what",
+    "is reported with a replay command when it $what, and other policies still finish",
     async ({ harm, name, said, env, limit }) => {
       const cwd = emptyFolder();
       mkdirSync(join(cwd, "scenarios"));

@@ -72,7 +72,7 @@ test("a study with assumed CPU costs marks throughput as not calibrated", async 
   expect(flat(stdout)).toContain("it counts messages, and does not rank policies");
 });
 
-test("a study's summary omits a throughput difference that does not hold at every sweep point", async () => {
+test("a study's summary claims no throughput advantage unless it holds in every configuration of the sweep", async () => {
   const sweeps =
     "sweeps: { s: { plots: [throughput], points: { busy: {}, idle: { workload: { think: 50ms } }, assumed: { cpu: { operation: 1ms } } } } }";
   const { stdout } = await explore(studyWith(CALIBRATED, "abd, raft", undefined, sweeps));

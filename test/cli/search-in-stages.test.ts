@@ -54,6 +54,6 @@ test.each<[string, Stage, Stage, "early" | "late"]>([
   expect(await reported(early, late)).toEqual([`${shown},faults`, { early, late }[shown].pairs]);
 });
 
-test("a second survey that runs out of time is no error of the service", async () => {
+test("the first stage's search results are reported without an error if probing more routes runs out of time", async () => {
   expect(await reported({ pairs: 3 }, { pairs: 0, failure: "had not ended" })).toEqual(["early", 3]);
 });

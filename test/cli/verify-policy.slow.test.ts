@@ -71,7 +71,7 @@ describe("verify of an exceeded latency bound, for a scenario in a subfolder", (
     });
   });
 
-  test("after the fix, exits with 3 without the scenario and with 0 with it", async () => {
+  test("exits with 0 after the fix, or with 3 if --scenario none leaves it no scenario to run", async () => {
     writePolicy("slow.mjs", { isFixed: true, readMs: 1 });
     expect((await verify("--scenario", "none")).code).toBe(3);
     expect(await verify("--save", "fast")).toMatchObject({

@@ -87,7 +87,7 @@ describe("an invariant object", () => {
     },
   );
 
-  test("that is built in still applies only to the policies that guarantee it", async () => {
+  test("copied from a built-in one does not fail a policy that never promised it", async () => {
     const copies = invariants.map((each) => ({ ...each }));
     const outcome = await run(drawPlan("partition-heal", { policy: "naive" }), { invariants: copies });
     expect(outcome.violations).not.toEqual([]);

@@ -148,7 +148,7 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test("async-primary: 2 to reach the primary, plus 2(N-1) in the background for a write", async () => {
+  test("async-primary sends 2 messages to reach the primary, plus 2(N-1) to replicate a write", async () => {
     const { caches, count } = await calmCluster(byName("async-primary"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(2 + 4);
     expect(await count(async () => caches.get(other)?.get("k"))).toBe(2);
@@ -208,7 +208,7 @@ describe("message count per operation with N = 3 replicas", () => {
     },
   );
 
-  test("quorum: 2(N-1) for a get or set on a replica", async () => {
+  test("quorum sends 2(N-1) messages for a get or set on a replica", async () => {
     const { caches, count } = await calmCluster(byName("quorum"));
     expect(await count(async () => caches.get(owner)?.set("k", 2))).toBe(4);
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);

@@ -6,7 +6,7 @@ import { amount } from "../support/depth.ts";
 
 fuzz(LOADING_FUZZERS, amount(1, 2));
 
-test("the load-callers fuzzer allows a caller to share a later load after waiting for a stale one", async () => {
+test("the load-callers fuzzer raises no false alarm when a caller waits for an outdated load and then joins a newer one", async () => {
   // The last of these runs draws that case.
   expect(await findFailure(NAMED_FUZZERS["load-callers"], { seed: 270_102, runs: 47 })).toBeNull();
 });

@@ -7,7 +7,7 @@ import { amount } from "../support/depth.ts";
 
 fuzz(REPAIR_FUZZERS, amount(1, 2));
 
-test("a node does not endlessly query a peer whose incarnation it has declared over", async () => {
+test("an idle node stops querying a peer that it has declared dead, even when that peer responds again", async () => {
   // In this draw two nodes restart and go on without the primary, which then answers again.
   expect(await checkIdleNodes(createPick("c3#220"))).toBeNull();
 });

@@ -41,7 +41,7 @@ describe("a run's evidence counts", () => {
     return Object.fromEntries(guarantees.map(({ name, checked, waived }) => [name, [checked, waived]]));
   }
 
-  test("include only the operations that could have violated each guarantee", () => {
+  test("list, for each guarantee, only the operations that could have violated it", () => {
     expect(countsIn(run)).toMatchObject({
       linearizable: [3, 0],
       "no-thin-air": [1, 0],
@@ -184,7 +184,7 @@ describe("a fault triggered by a message that only abd sends", () => {
     expect(await check("abd")).toBeNull();
   });
 
-  test("is counted separately from faults without a trigger", async () => {
+  test("is counted as never triggered under paxos, although an untriggered fault of the same kind happened", async () => {
     const mixed = {
       ...scenario,
       swarm: false,

@@ -181,7 +181,7 @@ describe("recover", () => {
     ["deletes the log and raises the limit", "log", 100, 20],
     ["removes the snapshot", "recovered.snapshot", 8, 8],
   ])(
-    "a node that evicts recovered values starts only after the operator %s",
+    "refuses to start a node that is too small for the recovered values until the operator %s",
     async (_, file, limit, keys) => {
       const journal = emptyFolder();
       const start = (recordsMax: number) =>

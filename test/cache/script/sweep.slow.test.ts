@@ -364,7 +364,7 @@ test.each([
   });
 });
 
-test("a lock that expires while its node is paused before the response violates no guarantee", async () => {
+test("a lock that expires while the acquiring node is paused is reported as not held, and another node can take it", async () => {
   const faults = [
     { call: 'lock("job") on n1', moment: "response", kind: "pause", machine: "n1", lastsMs: 2000 },
   ] as const;

@@ -59,7 +59,7 @@ describe("the embedded cache API and Redis clients", () => {
     expect(await cluster.caches[2]?.get("k2")).toEqual(new Uint8Array(bytes));
   });
 
-  test("share a long run of zero bytes as binary when its JSON form would exceed the value limit", async () => {
+  test("can both read 3 MB of zero bytes, stored as binary because as JSON it would exceed the value limit", async () => {
     await start(1, { limits: { valueBytesMax: 16_777_216 } });
     const client = await connect();
     expect(await client.ask("SETBIT", "bits", "30000001", "1")).toBe(":0\r\n");

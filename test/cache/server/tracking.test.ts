@@ -200,7 +200,7 @@ test("a tracking client gets tracking-redir-broken once its redirect target has 
   expect(next).toContain("tracking-redir-broken");
 });
 
-test("a flush notice follows an invalidation of the keys that the client has just read", async () => {
+test("FLUSHALL sends a tracking client an invalidation of the key it just read, and then the invalidate-all message", async () => {
   const cluster = await serveCluster(1);
   onTestFinished(() => cluster.stop());
   const [port = 0] = cluster.ports;

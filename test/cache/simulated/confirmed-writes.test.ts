@@ -43,7 +43,7 @@ describe.each(["paxos", "multi-paxos", "chain"])("under %s", (name) => {
   test.each([
     ["all", undefined],
     ["the basic", "basic" as const],
-  ])("%s monitors notice a confirmed write that no replica stores", async (_, monitors) => {
+  ])("%s runtime checks report an acknowledged write that no replica stores", async (_, monitors) => {
     expect(await contradictionsOf(storingNothing(policy), monitors)).toContainEqual(
       expect.stringMatching(/A read can miss \S+ of "k", which was confirmed/),
     );

@@ -56,7 +56,7 @@ test("commit reports do not conflict across groups, when repeated, or with reord
   expect(found).toEqual([]);
 });
 
-test("commit and leader reports are compared across restarts, showing each group's first conflict", async () => {
+test("conflicting commits at one index and two leaders of one term are each reported once, even across a restart", async () => {
   const found = await summariesOf(async (hooksOf, sim) => {
     for (const index of [1, 2]) hooksOf("n1").committed?.({ index, entry: "a" });
     hooksOf("n1").elected?.({ group: "g", term: 4 });
@@ -82,7 +82,7 @@ test("data loss beyond the fault budget excuses only later commit conflicts", as
   expect(found).toEqual(['n1 and n2 committed different entries at index 1 of group "before"']);
 });
 
-test("a requested commits-agree check fails until two nodes have reported the same index", async () => {
+test("the commits-agree check fails as having nothing to compare until two nodes report a commit at the same index", async () => {
   const reportedBy = (...nodes: string[]) =>
     summariesOf(
       (hooksOf) => nodes.forEach((node) => hooksOf(node).committed?.({ index: 1, entry: "a" })),

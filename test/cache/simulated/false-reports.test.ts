@@ -76,7 +76,7 @@ test("a node that lists no keys is flagged, even if it falsely suspects its peer
   expect(await problemsOf(plan, empty)).toContain("[] were listed");
 });
 
-test("a missing near-cache copy is flagged, even if the node falsely reports a full near cache", async () => {
+test("the simulator flags a node that keeps no near-cache copy, even if the node claims its near cache is full", async () => {
   const operations = [callAt(100, "near", "c1#1"), callAt(1000, "remaining", "c1#3")];
   const plan = cachePlan({ operations, thresholds: { nearSlots: 1 } });
   const crowded: Change = (cache) => ({
@@ -183,7 +183,7 @@ test("a policy that reports a failover in a script without faults fails the scri
   );
 });
 
-test("a node may restart without its records only if the script has damaged its log", async () => {
+test("a node that loses logged records in a restart fails the script, unless a fault damaged its log", async () => {
   const unlogged = { key: "k", value: "1", expireAtMs: 8e12, operation: 1 };
   const policy: Policy = {
     ...abd,

@@ -23,7 +23,7 @@ async function problemsOf(policy: string, heard: (change: KeyChange) => KeyChang
 }
 
 test.each(soundPolicies)(
-  "under %s, a change notification with an older version passes only if the policy repeats writes",
+  "under %s, a change notification with an outdated version is a violation unless the policy may repeat writes",
   async (policy) => {
     expect(await problemsOf(policy, (change) => [older(change), change])).toEqual(
       REPEATING.includes(policy) ? [] : [expect.stringContaining('"a" has the version')],

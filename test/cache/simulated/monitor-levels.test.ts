@@ -25,7 +25,7 @@ test.each([
   [{}, false],
   [{ monitors: "all" as const }, true],
   [{ invariants: ["no-needless-messages"] }, true],
-])("with settings %o, a plan checks no-needless-messages: %s", (settings, isCounted) => {
+])("with settings %o, whether the no-needless-messages invariant is enabled is %s", (settings, isCounted) => {
   expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
 });
 

@@ -76,7 +76,7 @@ const fullDisk: Plan = {
 
 describe("the invariant honest-readiness", () => {
   test.each(["multi-paxos", "chain"])(
-    "catches a node of %s that stays ready beyond the fault budget",
+    "catches a node of %s that reports ready although all its operations fail",
     async (policy) => {
       const summary = /^n1 reported ready at .* although all 5 operations/;
       await expectCaught(

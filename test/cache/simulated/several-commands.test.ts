@@ -113,7 +113,7 @@ describe("the invariant atomic-transactions", () => {
     expect(verdict(read(31, ["t/0", "u/0"], ["t/1"]), read(40, [], ["t/1", "u/1"]))).toBe("fails");
   });
 
-  test("applies only while all keys stay in one replica group", () => {
+  test("is checked only while one set of replicas holds all keys", () => {
     const cluster = { machines: ["n1", "n2", "n3", "s1"], spares: ["s1"], replication: 3 };
     const promises = (changes: Partial<Plan>) =>
       promisesAtomicTransactions(cachePlan({ policy: "raft", cluster, ...changes }), ["multi-paxos"]);

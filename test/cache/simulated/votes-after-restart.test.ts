@@ -43,7 +43,7 @@ test.each([
   { name: "an old replica", old: [0, 1, 2], isTooEarly: true },
   { name: "a new replica", old: [0, 1, 3], isTooEarly: false },
 ])(
-  "during a membership change, a vote without a record is too early only for an old replica: $name",
+  "during a membership change, voting without a key's data is a violation only if the node was already its replica: $name",
   ({ old, isTooEarly }) => {
     const owners = { nodes: ["n1", "n2", "n3", "n4"], groups: [old, [1, 2, 3]] };
     const voteOn = () => ({ epoch: 2, owners, record: null, forgotten: 0 });

@@ -301,7 +301,7 @@ describe("the monitor for unjustified store-full errors", () => {
   });
 });
 
-test("forgottenTooEarly reports a dropped record while another replica holds an older version", () => {
+test("forgottenTooEarly reports a replica that drops a key's record while another still holds an older version", () => {
   const self = replica("n1", null);
   const forgets = (held: CacheRecord | null) =>
     forgottenTooEarly(viewOf([self, replica("n2", held)]), self, record(2));
@@ -379,7 +379,7 @@ describe("the anti-entropy monitor", () => {
     expect(compare(record(1), holder("n2", record(2), { isChanging: true }))).toBeNull();
   });
 
-  test("reports a missing record after a full state transfer, even during a membership change", () => {
+  test("reports a node that still lacks a record after copying all of a peer's data, even during a membership change", () => {
     const [self, other] = [undefined, record(2)].map((held, place) =>
       holder(`n${place + 1}`, held, { isChanging: true }),
     ) as [SeenNode, SeenNode];

@@ -140,7 +140,7 @@ test("storing an older record after a newer one leaves the newer one in the log 
   expect(valueOf(await afterPowerLoss(disk))).toBe("new");
 });
 
-test("a promised counter learned from a peer survives a restart, and is not counted as forgotten", async () => {
+test("the highest promised version counter survives a power loss, without raising the counter for dropped records", async () => {
   const disk = new FakeDisk();
   const { kit } = await open(disk);
   kit.store.notePromised(500);

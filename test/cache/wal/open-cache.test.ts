@@ -248,7 +248,7 @@ describe("a node whose write-ahead log cannot be trusted", () => {
     expect(isCaughtUp("n2")).toBe(true);
   });
 
-  test("takes a higher or the configured incarnation number if the log's header is damaged", async () => {
+  test("restarts with a much higher incarnation number, or the configured one, if the log's header is damaged", async () => {
     cluster = createDurableCluster(3);
     await cluster.openAll();
     cluster.crash("n2");

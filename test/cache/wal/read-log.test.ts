@@ -267,7 +267,7 @@ describe("readLog", () => {
     expect(found.life).toEqual(incarnationState({ membership, forgotten: 3, promised: 7 }));
   });
 
-  test("reads the promised counter in the previous release's log as the forgotten counter", async () => {
+  test("reads the single counter in the previous release's log header as the highest counter of any dropped record", async () => {
     const head = "GQAAAIayS/oBBgRuMQMBAQRuMQMBAQRuMQAAAAfCsTLC";
     const found = await read(Buffer.from(head, "base64"));
     const known = [{ node: "n1", incarnation: 3 }];

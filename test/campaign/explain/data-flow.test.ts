@@ -35,7 +35,7 @@ test("explain shows the timer and the message that overwrote the key, and each r
   });
 });
 
-test("the default replay shows an overwrite from outside the counterexample", async () => {
+test("replay shows the write that overwrote a value, even if the counterexample does not include that write", async () => {
   const replayed = await replay(plan, repeatedDelete());
   const text = renderReplay(replayed, null, () => null, "violation", { style: plainStyle, width: 200 }).join(
     "\n",
@@ -66,7 +66,7 @@ test("an error in variables() is shown and leaves the trace unchanged", async ()
   });
 });
 
-test("a clock-based incarnation number is shortened to n2@2, and other numbers are unchanged", async () => {
+test("a replay prints a node's second start as n2@2 instead of its long timestamp, and leaves other numbers alone", async () => {
   const replayed = await replayCache(
     cachePlan({ faults: [{ kind: "crash", machine: "n2", startMs: 100, endMs: 200 }], phases: plan.phases }),
   );
@@ -112,7 +112,7 @@ test("copyOf() replaces the store as the source of a key's copy", async () => {
   expect(states.after("n1", 10)?.copyOf?.("k")).toBe("{key=k slot=7}");
 });
 
-test("replay shows the last message of each kind if a policy exposes no data", async () => {
+test("replay shows the messages that nodes received if the policy does not expose its stored values", async () => {
   const replayed = await replay(plan, repeatedDelete({ copyOf: () => null }));
   const lines = renderReplay(replayed, null, () => null, "violation", { style: plainStyle, width: 200 });
   expect(lines.join("\n")).toMatch(/n3 receives from n1: .*retry/);

@@ -80,7 +80,7 @@ test("explain lists the acknowledged write, its loss and the wrong read in at mo
 const page = { style: plainStyle, width: 200 };
 const textOf = (steps: FailureSteps): string => renderSteps(steps, null, describeCacheEvent, page).join("\n");
 
-test("explain reports its steps, with both faults and the restart, before the first rerun", async () => {
+test("explain prints the steps that led to the failure before it starts rerunning the plan", async () => {
   const reports: string[] = [];
   await explain(plan, {
     registry: { systems: [system], invariants },
@@ -238,7 +238,7 @@ test("a long explanation of a service opens with its suspect calls, its faults a
   expect(opening.map(({ call }) => call)).toEqual([0, null, 6, 7, 8, 9, 10, 11, 12, 13]);
 });
 
-test("the report page lists a necessary operation that is missing from the history", async () => {
+test("the HTML report lists an operation that the failure needs even if the history does not contain it", async () => {
   const { replayed, explanation } = await explainedSplitPage();
   const outcome = { ...replayed.outcome, record: { ...replayed.outcome.record, history: [] } };
   const payload = pagePayload(

@@ -94,7 +94,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
     expect(probed.redrawn).toBeLessThan(full.redrawn / 3);
   });
 
-  test("names the deciding choice among simultaneous choices, even when reruns stop early", async () => {
+  test("names the one random choice that causes the failure among several made at the same instant", async () => {
     for (const odds of [0.05, 0.5]) {
       for (let decisive = 0; decisive < 40; decisive++) {
         const run: ToyRun = { timesUs: times(40, 8), fails: (values) => (values[decisive] ?? 1) < odds };

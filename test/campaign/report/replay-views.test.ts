@@ -58,7 +58,7 @@ describe("partial views of a replay", () => {
 });
 
 describe("causeChain and consequences", () => {
-  test("are inverse relations", () => {
+  test("agree: one event is among another's causes exactly when the other is among its consequences", () => {
     const { events } = replayed;
     for (const { index } of events.slice(0, 60)) {
       const after = new Set(consequences(events, index).map((event) => event.index));

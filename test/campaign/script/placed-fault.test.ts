@@ -30,7 +30,7 @@ test.each([
   await expect(run).rejects.toThrow(message);
 });
 
-test("warnings group the untried faults by reason and source line", () => {
+test("faults that were never injected are listed in one warning per reason, with the call's source line", () => {
   const call = { call: 'get("k") on n1', source: "a.ts:3" };
   const coverage = coverageOf(9, [
     { ...call, outcome: "fails", reason: "A" },

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { orderByCoverage } from "../../../sim/campaign/search/coverage-order.ts";
 
-test("orderByCoverage puts an item with new features before a duplicate with more features", () => {
+test("orderByCoverage ranks an item that adds new coverage above a larger one that repeats covered features", () => {
   const order = orderByCoverage([
     { name: "first", features: ["get", "set", "crash"], cost: 1 },
     { name: "duplicate", features: ["get", "set", "crash"], cost: 1 },

@@ -52,7 +52,7 @@ describe("groupFindings", () => {
     expect(group).toMatchObject({ finding: small, seedCount: 7 });
   });
 
-  test("merges different counterexample shapes, which groupFingerprints keeps apart", () => {
+  test("merges two findings that differ only in their counterexample's operations, unlike groupFingerprints", () => {
     const both = [finding({}), finding({ shape: ["get ok, a miss"], seedCount: 3 })];
     expect(groupFindings(both)).toMatchObject([{ seedCount: 5 }]);
     expect(groupFingerprints(both).map(({ seedCount }) => seedCount)).toEqual([2, 3]);
@@ -119,7 +119,7 @@ describe("the identity that matches a finding with a baseline", () => {
     expect(findingIdentity(finding({ shape: ["set ok"] }))).not.toBe(findingIdentity(finding({})));
   });
 
-  test("depends only on name and policy for a user-defined invariant", () => {
+  test("ignores the counterexample's operations for a user-defined invariant, but not the policy", () => {
     const known = findingIdentity(finding({ name: own, shape: ["get ok"] }));
     expect(findingIdentity(finding({ name: own, shape: ["set ok"] }))).toBe(known);
     expect(findingIdentity(finding({ name: own, policy: "naive" }))).not.toBe(known);

@@ -14,7 +14,7 @@ function huntOf(policies: readonly string[], earlier: HuntOptions["earlier"] = n
   return createHunt({ jobs, isStrict: false, isExpected, shard: { index: 1, count: 1 }, earlier });
 }
 
-test("a search round stops at a new violation, and later rounds continue past it", async () => {
+test("a round of hunt stops at the first new violation, and the next round does not stop for it again", async () => {
   const hunt = huntOf(["promising"]);
   await hunt.round({ ...round, timeBudgetMs: 60_000 });
   const { rows, seeds } = hunt.report();

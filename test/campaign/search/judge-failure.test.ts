@@ -96,7 +96,7 @@ test.each([
   expect(verdicts([now], [before])).toBe(verdict);
 });
 
-test("a rise from 6 to 13 failures is worse if it only adds seeds, and known if the seeds differ", () => {
+test("13 failing seeds against the base's 6 count as a regression if they include those 6, but not if all are different", () => {
   const failing = (first: number, length: number): DocumentRow[] => [
     row(20, [lost(length, { seeds: Array.from({ length }, (_, at) => first + at) })]),
   ];
@@ -222,7 +222,7 @@ test("more seeds are requested only while the result is unclear", () => {
   expect(judged.map(({ needsRuns }) => needsRuns)).toEqual([false, true, false]);
 });
 
-test("a bound that both builds always violate is worse only if it is violated by much more", () => {
+test("against a base build's 85% availability, 84% is a known failure of a 90% limit and 40% is a worse one", () => {
   const counts = {
     measuredCount: 20,
     beyondCount: 20,
@@ -319,7 +319,7 @@ test.each([
   ["basic", "basic", true],
   ["basic", "all", true],
 ] as const)(
-  "a failure at monitor level %s counts as fixed after a pass at level %s: %s",
+  "whether a failure found with %s runtime checks counts as fixed by a pass with %s checks is %s",
   (before, now, isGone) => {
     const { vanished, dropped } = compareWith(
       report({ ...row(20, []), monitorLevel: now }),

@@ -62,7 +62,7 @@ test("a job's share of time is proportional to its scenario's weight", () => {
   expect(other / one).toBeLessThan(4.5);
 });
 
-test("a high-weight job keeps its share even if it finds nothing new", () => {
+test("a job with weight 8 that finds no new coverage still gets over three times the runs of one that does", () => {
   const [one = 0, other = 0] = shareOut([fertile, { ...finished, weight: 8 }], 600_000);
   expect(other).toBeGreaterThan(3 * one);
 });
@@ -93,7 +93,7 @@ test("the job with the highest weight runs first", () => {
   expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
 });
 
-test("a low-weight job with firstTurn gets one early run beside a high-weight job", () => {
+test("a job with firstTurn runs once although a job with 200 times its weight takes the remaining time", () => {
   const [, early, late] = shareOut(
     [{ ...finished, weight: 200 }, { ...finished, firstTurn: 0.1 }, finished],
     2000,
@@ -124,7 +124,7 @@ test.each([
   { reason: "policy-unused", needsPolicy: true, runsBefore: 3 },
   { reason: "policy-unused", needsPolicy: false, runsBefore: 20 },
 ])(
-  "a high-weight job whose runs are $reason gets $runsBefore runs before a useful job finishes",
+  "a heavily weighted job whose runs test nothing ($reason) gets $runsBefore runs before a useful job finishes",
   ({ reason, needsPolicy, runsBefore }) => {
     const take = sameSeeds({ first: 1, last: 20 });
     const schedule = createSchedule([{ weight: 150, needsPolicy }, { weight: 1 }], (_, jobIndex) =>

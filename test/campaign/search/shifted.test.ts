@@ -44,7 +44,7 @@ test("shiftsIn reports a doubled per-run count, with typical values before and a
   expect(shift!.now / shift!.before).toBeCloseTo(2, 0);
 });
 
-test("shiftsIn reports no random variation in a thousand comparisons", () => {
+test("shiftsIn reports no change for 1,000 scenarios whose results differ only by chance", () => {
   const scenarios = Array.from({ length: 1000 }, (_, index) => `s${index}`);
   const drawn = (first: number) =>
     report(Object.fromEntries(scenarios.map((name, index) => [name, runs(first + index, 5, 100)])));

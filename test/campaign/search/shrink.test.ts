@@ -124,7 +124,7 @@ describe("shrinking stops", () => {
     expect(shrinking.kind).toBe("nondeterministic");
   });
 
-  test("at six sets, one more than the invariant allows", async () => {
+  test("at six set operations on one machine when the invariant allows at most five", async () => {
     const shrinking = await shrink(await firstFailing("promising"), { registry });
     if (shrinking.kind !== "shrunk") throw new Error(shrinking.kind);
     expect(shrinking.plan.operations.map(({ f }) => f)).toEqual(Array(6).fill("set"));

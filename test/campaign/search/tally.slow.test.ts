@@ -121,7 +121,7 @@ describe("a tally", () => {
     expect(many.seedCount).toBe(3000);
   });
 
-  test("keeps every error name in any merge order, even if one name has many message shapes", () => {
+  test("of campaign errors keeps every error name in any merge order, even with hundreds of different messages", () => {
     const problems = fc.array(fc.tuple(fc.constantFrom("A", "A", "A", "B", "C"), fc.nat(300)), {
       minLength: 200,
       maxLength: 400,

@@ -151,21 +151,24 @@ describe.each(leaks)("planted nondeterminism: $what", (leak) => {
     await expect(run(toyPlan(), { system, invariants })).resolves.toBeDefined();
   });
 
-  test.each([runTwice, recordTwice])("is located at the planted place by %o", async (compare) => {
-    const { mismatch } = await compare(toyPlan(), { system, invariants });
-    const divergence = mismatch?.divergence;
-    if (divergence === null || divergence === undefined) throw new Error(`not found: ${mismatch?.summary}`);
-    const { first, second: other, commonCount, before } = divergence;
-    const planted = [first, other].filter((event) => isPlanted(event));
-    // Where the message is late, something else may come first.
-    expect(planted.length).toBeGreaterThanOrEqual(leak.delayMs === undefined ? 2 : 1);
-    expect(first).not.toEqual(other);
-    expect(before.map(({ index }) => index)).toEqual(
-      [5, 4, 3, 2, 1].map((distance) => commonCount - distance),
-    );
-    const where = `differ from event #${commonCount} on, at ${time((first as TraceEvent).timeUs)} on n`;
-    expect(mismatch?.summary).toContain(where);
-  });
+  test.each([runTwice, recordTwice])(
+    "is traced by %o to the event at which it was injected",
+    async (compare) => {
+      const { mismatch } = await compare(toyPlan(), { system, invariants });
+      const divergence = mismatch?.divergence;
+      if (divergence === null || divergence === undefined) throw new Error(`not found: ${mismatch?.summary}`);
+      const { first, second: other, commonCount, before } = divergence;
+      const planted = [first, other].filter((event) => isPlanted(event));
+      // Where the message is late, something else may come first.
+      expect(planted.length).toBeGreaterThanOrEqual(leak.delayMs === undefined ? 2 : 1);
+      expect(first).not.toEqual(other);
+      expect(before.map(({ index }) => index)).toEqual(
+        [5, 4, 3, 2, 1].map((distance) => commonCount - distance),
+      );
+      const where = `differ from event #${commonCount} on, at ${time((first as TraceEvent).timeUs)} on n`;
+      expect(mismatch?.summary).toContain(where);
+    },
+  );
 });
 
 function isPlanted(event: TraceEvent | null): boolean {

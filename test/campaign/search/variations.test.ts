@@ -51,7 +51,7 @@ test("some variations add one operation of a new client, on a key that is in use
   }
 });
 
-test("some variations replace a fault with another at the same protocol step", () => {
+test("varying a plan sometimes swaps a fault for a different one with the same trigger", () => {
   const stepOf = ({ startMs, when }: Plan["faults"][number]): string =>
     textOf({ startMs, ...when, lastsMs: 0 });
   const replaced = pairs.filter(({ plan, varied }) => {

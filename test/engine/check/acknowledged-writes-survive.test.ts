@@ -74,7 +74,7 @@ describe("a delete explains a missing write", () => {
     expect(check("c1 set a 2..3", "c2 delete 1002..1003", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });
 
-  test("if it is indeterminate, however early it was called, but not if it failed", () => {
+  test("if its outcome is unknown, even when called before the write, but not if it failed", () => {
     expect(check("c2 delete 0..1?", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c2 delete 4..5!", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });

@@ -16,7 +16,7 @@ function summariesOf(...levels: readonly number[]): readonly string[] {
   return bounds.check(record([], { accounts: accounts.incarnations() })).map(({ summary }) => summary);
 }
 
-test("accepts a level equal to its bound", () => {
+test("accepts a resource count that equals its limit", () => {
   expect(summariesOf(0, 10, 9)).toEqual([]);
 });
 
@@ -66,13 +66,13 @@ test("a run reports each machine that holds more records than its bound", async 
   );
 });
 
-test("a run samples levels during the workload, not only at the end", async () => {
+test("a run records peak resource counts during the workload, not only at its end", async () => {
   const { record: finished } = await run(plan, { system: withBound(1), invariants: [bounds] });
   const peaks = finished.accounts.flatMap((life) => life.peaks.filter(({ name }) => name === "records"));
   expect(peaks.some(({ atUs }) => atUs < 1_000_000 && atUs < finished.endUs)).toBe(true);
 });
 
-test("a run checks the levels of a machine at the moment it crashes", async () => {
+test("a machine that exceeds its record limit and then crashes is still reported", async () => {
   const crashed = await run(
     {
       ...plan,

@@ -87,7 +87,7 @@ describe("checking a history", () => {
     expect((await check(back, { misses: "uninformative" })).verdict).toBe("linearizable");
   });
 
-  test("allows the initial value to be evicted, and a value that replaced it to expire", async () => {
+  test("accepts a miss after the initial value only if eviction is allowed or a later write has expired", async () => {
     const lost = jsonl(read(0), read(null));
     expect((await check(lost, { initial: 0 })).verdict).toBe("violation");
     expect((await check(lost, { initial: 0, misses: "evictable" })).verdict).toBe("linearizable");

@@ -23,7 +23,7 @@ test("allows waiving guarantees only after a fault has begun", () => {
   expect(summariesOf(300, { faults })).toHaveLength(1);
 });
 
-test("membership changes in quick succession do not justify waiving guarantees", () => {
+test("a policy that waives its guarantees merely because two membership changes came 50 ms apart is reported", () => {
   const changes = [
     { atMs: 100, add: ["s1"] },
     { atMs: 150, add: ["s2"] },

@@ -339,7 +339,10 @@ test.each([
   ["a miss before the response", ["c1 set a 0..1", "c1 get - 1..2"], 1, 0],
   ["a stale hit after the response", ["c2 set a 0..1", "c1 set b 2..3", "c1 get a 3..4"], 0, 1],
   ["a miss at the moment of expiry", ["c1 set a 0..1", "c1 set b 1..2 ttl=5", "c2 get - 5..6"], 0, 0],
-])("the recorded order within a microsecond decides: %s", (_, lines, responseRank, violationCount) => {
-  const tieRanks = { calls: new Map([["c1#2", 1]]), returns: new Map([["c1#1", responseRank]]) };
-  expect(linearizable.check({ ...record(history(...lines)), tieRanks })).toHaveLength(violationCount);
-});
+])(
+  "events in the same microsecond are judged in the order in which they were recorded: %s",
+  (_, lines, responseRank, violationCount) => {
+    const tieRanks = { calls: new Map([["c1#2", 1]]), returns: new Map([["c1#1", responseRank]]) };
+    expect(linearizable.check({ ...record(history(...lines)), tieRanks })).toHaveLength(violationCount);
+  },
+);

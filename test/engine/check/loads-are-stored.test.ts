@@ -14,16 +14,16 @@ test("reports a cache that stores none of three loaded values", () => {
   ]);
 });
 
-test("accepts unstored loads if one load was stored, or if there are fewer than three", () => {
+test("does not report loaded values as never cached if at least one was cached, or fewer than three were loaded", () => {
   expect(check([...IN_VAIN, "c2 getOrLoad b 500..550"])).toEqual([]);
   expect(check(IN_VAIN.slice(1))).toEqual([]);
 });
 
-test("accepts unstored loads while a replica is paused", () => {
+test("does not report loaded values that were never cached if a replica was paused meanwhile", () => {
   expect(check(IN_VAIN, { faults: [{ kind: "pause", startMs: 0, endMs: 400, machine: "n2" }] })).toEqual([]);
 });
 
-test("a concurrent call operation on the same key does not excuse unstored loads", () => {
+test("still reports loaded values that were never cached when another API call on the key overlaps them", () => {
   const [call, ...loads] = history("c0 set x 0..900", ...IN_VAIN) as [Operation, ...Operation[]];
   const run = record([{ ...call, kind: "call", f: "near" }, ...loads]);
   expect(loadsAreStored.check(run)).toHaveLength(1);

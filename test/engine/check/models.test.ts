@@ -134,11 +134,11 @@ test("every model has test cases in this file", () => {
 });
 
 describe.each(Object.entries(cases))("the %s model", (model, { right, wrong }) => {
-  test.each(right)("allows %s, %s, %s ...", (...lines) => {
+  test.each(right)("accepts the history that begins %s, %s, %s as linearizable", (...lines) => {
     expect(check(model, lines).verdict).toBe("linearizable");
   });
 
-  test.each(wrong)("does not allow %s, %s, %s ...", (...lines) => {
+  test.each(wrong)("reports the history that begins %s, %s, %s as a violation", (...lines) => {
     expect(check(model, lines).verdict).toBe("violation");
   });
 

@@ -53,7 +53,7 @@ test("reports one violation per key, for its earliest expired hit", () => {
   ]);
 });
 
-test("counts the TTL from when a busy machine began a write whose client had given up", () => {
+test("counts a TTL from when a busy machine finally processed the write, if its client had already timed out", () => {
   const takenAt = (ms: number, ...lines: string[]) => {
     const operations = history("c1 set a 0..10? ttl=100", ...lines);
     const taken = operations.map((each) => (each.kind === "set" ? { ...each, takenUs: ms * 1000 } : each));

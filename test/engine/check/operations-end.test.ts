@@ -40,7 +40,7 @@ describe("operations-end, before the settling time", () => {
     ]);
   });
 
-  test("counts the deadline from an operation's turn if operations queue by key", () => {
+  test("starts an operation's deadline only when the earlier operation on its key ends, if operations queue by key", () => {
     const recovery = { boundMs: 0, changeMs: 0, retryMs: 100, triesForMs: Infinity, queuesByKey: true };
     const first = "c1 set a 0..490? error=unavailable";
     const late = (more: string, parts: RecordParts = { recovery }) =>
@@ -138,7 +138,7 @@ describe("operations-end", () => {
     expect(check(["c1 get - 6000..6010!"], { crashes: { "n1@1": 6011 } })).toHaveLength(1);
   });
 
-  test("excuses an operation hit by a crash after the settling time", () => {
+  test("accepts an operation that fails because its machine crashed, even after the recovery period", () => {
     expect(check(["c1 get - 6000..6100? error=crashed"], { crashes: { "n1@1": 6100 } })).toEqual([]);
   });
 

@@ -194,7 +194,7 @@ describe("keys given as [key value] pairs", () => {
     });
   });
 
-  test("are suggested in a note if a dequeue has its key only in the result", async () => {
+  test("are suggested in a note if reading the values as pairs would make a failing queue history linearizable", async () => {
     const text = edn(
       ...call(0, "enqueue", "[1 7]"),
       ...call(0, "enqueue", "[2 8]"),

@@ -65,7 +65,7 @@ describe("replication-factor", () => {
     [["c1 set a 0..1", "c2 delete 2..3!"]],
     [["c1 set a 0..1 ttl=5000"]],
     [["c1 set b 0..1 ttl=500", "c2 set a 2..3"]],
-  ])("requires all copies of a key that must have a value: %s", (lines) => {
+  ])("reports a missing replica of a key that is neither deleted nor expired: %s", (lines) => {
     expect(check(lines, twoOnly, { endMs: 1000 })).toBe(1);
   });
 });

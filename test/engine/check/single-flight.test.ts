@@ -55,7 +55,7 @@ test("allows a second load if a concurrent operation may have changed the key", 
   }
 });
 
-test("a concurrent call operation does not excuse a second load", () => {
+test("two overlapping loads of a key are still a violation when an increment of that key overlaps them", () => {
   const operations = history(...BOTH, "c3 set x 0..1?").map((operation) =>
     operation.client === "c3" ? { ...operation, kind: "call" as const, f: "increment" } : operation,
   );

@@ -18,7 +18,7 @@ test("subjectName returns the variant's name if there is one, else the policy or
   ]);
 });
 
-test("subjectTitle returns policy, variant or file according to the tested subjects", () => {
+test('subjectTitle labels a column "policy" for policy names, "variant" for exports of one file, and "file" for a file', () => {
   expect(subjectTitle(["abd", "naive"])).toBe("policy");
   expect(subjectTitle(["./a.ts#x", "./a.ts#y"])).toBe("variant");
   expect(subjectTitle(["./a.ts"])).toBe("file");

@@ -85,7 +85,7 @@ test("at depth 1, a link's priority is constant over time and unaffected by addi
   expect(chains.map((chain) => delayOf(larger, chain))).toEqual(before);
 });
 
-test("the PCT scheduler makes choices other than delays as the seeded chooser does", () => {
+test("the PCT scheduler draws message losses exactly as the ordinary seeded scheduler does", () => {
   const place = site("net/n1>n2/loss");
   expect(worldOf(3, 2).chooser.quantile(place, cause, 5)).toBe(
     createSeededChooser(3).quantile(place, cause, 5),

@@ -142,7 +142,7 @@ describe("a seeded random draw", () => {
     expect(() => draw.weighted("w", [0, 0])).toThrow('no weight above zero at "w"');
   });
 
-  test("keeps a weighted pick when another item's weight becomes zero", () => {
+  test("picks the same weighted item again when an item that was not picked gets weight zero", () => {
     for (let i = 0; i < 1000; i++) {
       const before = draw.at(i).weighted("w", [5, 4, 1]);
       if (before !== 2) assert.equal(draw.at(i).weighted("w", [5, 4, 0]), before);

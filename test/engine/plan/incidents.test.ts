@@ -40,7 +40,7 @@ test.each([
   expect(() => drawPlan(scenario([fault]))).toThrow(message);
 });
 
-test("a scenario with `policy` gets the suggestion `policies`", () => {
+test("a scenario with the unknown field `policy` is rejected with the suggestion `policies`", () => {
   expect(() => drawPlan(scenario([], { policy: "abd" }))).toThrow('did you mean "policies"');
 });
 

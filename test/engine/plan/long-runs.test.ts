@@ -128,7 +128,7 @@ test("a long scenario with expect bounds is checked in full, and only sampled if
   expect(shortenedForRerun(measured)?.workload.operations).toBe(50);
 });
 
-test("monitors: all keeps every check in a long measurement", () => {
+test("monitors: all stops a long, high-rate run from using only basic checks on a sample of keys", () => {
   const fields = { cluster: { machines: 3 }, workload: { rate: "10k/s", keys: 1001 } };
   expect(planWith("abd", fields)).toMatchObject({ monitors: "basic", keySample: { of: 1001 } });
   const { monitors, keySample } = planWith("abd", { ...fields, monitors: "all" });
@@ -160,7 +160,7 @@ test("the audit ledger finds a second end thousands of operations later", () => 
   ]);
 });
 
-test("operations of a 10,001-operation plan can be read and changed by their version 1 field names", () => {
+test("a plan with 10,001 operations still lets code read and set them by the old field names kind and value", () => {
   const set: PlanOperation = {
     id: "c1#1",
     client: "c1",

@@ -67,7 +67,7 @@ test("small worlds keep replication within the member count, and keep the scenar
   }
 });
 
-test("small worlds use only replication factors that the policy's parameters allow", () => {
+test("randomly generated small clusters use only replication factors that the policy's quorum sizes allow", () => {
   const fields = { cluster: { machines: 6, replication: 3 }, faults: [{ kind: "crash", count: 3 }] };
   const copies = (policy: string) =>
     distinct(
@@ -101,7 +101,7 @@ test("some small worlds have no faults, one membership change, monotonic clocks 
   expect(hurried.length).toBeLessThan(60);
 });
 
-test("some small worlds have a single machine, TTLs on all writes and no detours", () => {
+test("some randomly generated small clusters have just one machine, and then give every write a TTL", () => {
   const plans = plansOf({
     cluster: { machines: 5 },
     workload: { mix: { set: 1 }, ttl: { lasts: "1s", share: "10%" } },
@@ -116,7 +116,7 @@ test("some small worlds have a single machine, TTLs on all writes and no detours
   }
 });
 
-test("some small worlds rename machines and keys, consistently in links, changes and faults", () => {
+test("some randomly generated small clusters use unusual machine and key names, consistently throughout the plan", () => {
   const plans = plansOf({
     cluster: { machines: 4, spares: 1 },
     network: { links: [{ from: "n1", loss: "1%" }] },
@@ -162,7 +162,7 @@ test("small worlds keep the machines that a fault names", () => {
   for (const { cluster } of plans) expect(cluster.machines).toHaveLength(5);
 });
 
-test("guided variations of small-world plans are valid plans", () => {
+test("the guided search produces only valid plans from a scenario with `worlds: small`", () => {
   const scenario = scenarioSchema.parse({ name: "x", story: "y", worlds: "small", strategy: "guided" });
   for (let first = 0; first < 40; first++) {
     const plan = planOf(registry, { scenario, policy: "abd" }, variedSeed(first, 0.3));

@@ -21,9 +21,12 @@ test.each([
   ["writes", {}, { get: 3, set: 1 }, 3 / 4],
   ["a TTL and writes", { ttl: "200s" }, { get: 1, delete: 1 }, (1 - 1 / Math.E) / (2 - 1 / Math.E)],
   ["a stale period", { ttl: "100s", stale: "100s" }, { get: 1 }, (2 - 1 / Math.E) / 2],
-])("with %s, the share of warm keys follows renewal theory", (_name, application, mix, share) => {
-  expect(Math.abs(warmOf(application, { mix }).keys.length / KEYS - share)).toBeLessThan(0.025);
-});
+])(
+  "with %s, the share of keys that start out cached matches the theoretical steady state",
+  (_name, application, mix, share) => {
+    expect(Math.abs(warmOf(application, { mix }).keys.length / KEYS - share)).toBeLessThan(0.025);
+  },
+);
 
 test.each([100, 100_000])("warm keys have remaining TTLs spread evenly over a TTL of %i s", (seconds) => {
   const { remainingMs } = warmOf({ ttl: `${seconds}s` });

@@ -99,7 +99,7 @@ describe("a user's own scenario", () => {
 });
 
 test.each([[[]], [["disk-loss"]], [["bit-rot"]], [["disk-loss", "bit-rot"]]] as const)(
-  "a system that survives %j gets only those kinds of data loss, and keeps both faults",
+  "a system declared to survive %j is given only those kinds of data loss, with the fault count unchanged",
   (survives) => {
     const scenario = scenarioSchema.parse({
       name: "x",

@@ -59,7 +59,7 @@ describe("a system of transactions", () => {
   };
   const bind = (parts: object) => () => bindSystem("a.ts", { system: { ...own, ...parts } });
 
-  test("guarantees each variant's own isolation level", () => {
+  test("is checked against a variant's own isolation level, or else the system's", () => {
     const { policies } = bind({
       isolation: "SERIALIZABLE",
       variants: { strict: { summary: "a" }, loose: { summary: "b", isolation: "RC" } },

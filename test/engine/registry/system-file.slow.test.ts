@@ -133,7 +133,7 @@ describe("the example counter", () => {
   if (!read.ok) throw new Error(JSON.stringify(read.problems));
   const scenario = read.value;
 
-  test("passes as variant sound on the seeds where forgetful and hasty fail", async () => {
+  test("passes in its correct variant on the seeds where its two buggy variants are not linearizable", async () => {
     expect(scenario.policies).toEqual(["sound", "forgetful", "hasty"].map((variant) => `${path}#${variant}`));
     for (const [variant, seed] of [
       ["forgetful", 5],

@@ -129,7 +129,7 @@ test.each([powerCut, timedCrash])(
   },
 );
 
-test("a variation finds the bug that the saved schedule misses", async () => {
+test("a saved plan that no longer hits its bug after a timing change finds it again through random variations", async () => {
   const plan = { ...old, policy: policies.slowWrites, regression: { ...old.regression, variations: 100 } };
   expect((await replayRegression(plan, registry)).summary).toMatch(
     /^breaks linearizable again \(variation \d+\)$/,

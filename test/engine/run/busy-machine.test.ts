@@ -59,7 +59,7 @@ describe("a client's call to a paused machine", () => {
     expect(record.history[1]).toMatchObject({ result: "ok", value: null });
   });
 
-  test("is traced with its waiting time and its causal links", async () => {
+  test("is traced with its 200 ms wait, linked to the call before it and the response after it", async () => {
     const { events } = await replay(paused(90, 300), options);
     const resume = events.find(({ kind }) => kind === "machine.resume");
     expect(resume).toMatchObject({

@@ -54,7 +54,7 @@ test("a message storm fails at the same event in every run, and its error names 
   expect(await messageOf(runWith(bounce(100)))).toBe(message);
 });
 
-test("a storm that begins after a quiet day is stopped as quickly as one at the start", async () => {
+test("an endless message loop is stopped within 7,000 events, whether it starts at once or after an idle day", async () => {
   const eventsOf = async (startMs: number) =>
     /after (\d+) events/.exec(await messageOf(runWith(bounce(100, startMs), endingAt(2 * DAY_MS))))?.[1];
   expect(Number(await eventsOf(1))).toBeLessThan(7000);
@@ -74,7 +74,7 @@ test("messages without latency fail the run although virtual time hardly advance
   expect(await messageOf(runWith(bounce(1), { network }))).toContain("ping from n1 (50%)");
 });
 
-test("steady work below the rate may use any number of events, and work above it may not", async () => {
+test("one endless message loop stays within the event budget for 20 s, but two exceed it", async () => {
   const { statistics } = await runWith(bounce(1), endingAt(20_000));
   expect(statistics.eventCount).toBeGreaterThan(19_000);
   expect(await messageOf(runWith(bounce(2), endingAt(20_000)))).toContain("exceeded its event budget");

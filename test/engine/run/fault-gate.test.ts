@@ -29,7 +29,7 @@ async function crashesOf(forgettingMax?: number) {
   return { times, violations: outcome.violations };
 }
 
-test("without forgettingMax, a machine may crash while another is down", async () => {
+test("by default, a second machine may crash while the first is still down", async () => {
   const { times } = await crashesOf();
   expect(times).toHaveLength(3);
   expect((times[1] as number) - (times[0] as number)).toBeLessThan(500);

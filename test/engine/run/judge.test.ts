@@ -57,7 +57,7 @@ describe("a violation in a run where a probe waived a guarantee", () => {
     expect(verdictWith([{ probe: "storm", atUs: 25 }])).toEqual(["storm"]);
   });
 
-  test("is a failure if the probe waives only a different guarantee", () => {
+  test("still fails the run if the waived guarantee is not the violated one", () => {
     expect(verdictWith([{ probe: "flood", atUs: 5 }])).toEqual([undefined]);
   });
 });

@@ -22,7 +22,7 @@ describe("the steady loss of a network", () => {
   const latency = { kind: "constant", ms: 1 } as const;
   const usual = { latency, loss: 0.02, duplicate: 0, reorder: 0 };
 
-  test("is that of its worst link, counting corrupted messages as lost", () => {
+  test("equals the loss rate of its worst link, counting corrupted messages as lost", () => {
     expect(steadyLoss({ network: usual })).toBeCloseTo(0.02, 12);
     expect(steadyLoss({ network: { ...usual, crossZone: { loss: 0.1 } } })).toBeCloseTo(0.1, 12);
     const links = [{ from: "n1", to: "n2", loss: 0.3 }];

@@ -61,7 +61,7 @@ describe("a policy name with parameters", () => {
     expect(promisesOf(quorum, { read: 1 }, 3)).toContain("replicas-converge");
   });
 
-  test("keeps its guarantees even if the default parameters are too small for the replication", () => {
+  test("still guarantees regular reads when its default quorum sizes would be too small for two replicas", () => {
     const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
     const parameters = (quorum.parameters ?? []).map((each) => ({ ...each, usualFor: () => 1 }));
     expect(promisesOf({ ...quorum, parameters }, {}, 2)).toContain("regular");

@@ -57,7 +57,7 @@ const runPlan = (plan: Plan) => run(plan, { system, invariants });
 const storiesOf = ({ faults }: Plan) => faults.filter(isTerm).map(({ story }) => story);
 
 test.each([100, 600])(
-  "each leader is cut off 3 messages after its election, with retryMs %i",
+  "a plan that isolates each leader 3 messages after its election does so deterministically, with retryMs %i",
   async (retryMs) => {
     const plan = { ...threeTerms("multi-paxos"), timing: { retryMs }, deadlineMs: 10 * retryMs };
     const { record, digest } = await runPlan(plan);
@@ -127,7 +127,7 @@ function readAtDeposedLeader(fields: Partial<TermFault> = {}): Plan {
   };
 }
 
-test("a stale read right after a response is found, shrunk and explained", async () => {
+test("a stale read at a deposed leader shrinks to two leader terms, and explain says that the leader was cut off", async () => {
   const registry = { systems: [noReadindex.planted], invariants };
   const plan = readAtDeposedLeader();
   const operations = plan.operations.filter(({ during }) => during !== undefined && during.term !== "t3");

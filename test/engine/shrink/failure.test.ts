@@ -36,7 +36,7 @@ describe("bounds on measures (expect)", () => {
     ]);
   });
 
-  test("bounds and a recorded failure do not change the run", async () => {
+  test("adding bounds or a saved failure to a plan leaves its trace hash unchanged", async () => {
     const bare = await judgeRun(registry, { ...plan, expect: undefined });
     const saved = await judgeRun(registry, withFailure(plan, defined(judged.failures[0])));
     expect(bare.failures).toEqual([]);
@@ -78,7 +78,7 @@ describe("a run that does not reach its end", () => {
   });
 });
 
-test("a regression that must pass fails by its invariant, even if the policy no longer guarantees it", () => {
+test('a violation in a regression plan marked "passes" is a failure even if the policy does not promise that guarantee', () => {
   const violation = { invariant: "linearizable", key: null, summary: "stale", operations: [], notes: [] };
   const outcome = { ...defined(judged.outcome), violations: [violation] };
   const naive = { ...plan, policy: "naive", expect: undefined };

@@ -73,7 +73,7 @@ describe("comparing two trace recordings", () => {
     expect(parting).toEqual({ kind: "near", from: 3 * BLOCK_EVENTS - 5 });
   });
 
-  test("needs only a window of events and one hash per block", () => {
+  test("of 200,000 events keeps only a fixed number of events, plus one hash per block", () => {
     const { events, eventCount, blocks } = record({ length: 200_000 });
     expect(events).toHaveLength(WINDOW);
     expect(eventCount).toBe(200_000);

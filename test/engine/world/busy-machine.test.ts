@@ -79,7 +79,7 @@ describe("a pause", () => {
     expect(registry.arrivals.map(({ at, atUs }) => [at, atUs])).toEqual([["n1", 151_000]]);
   });
 
-  test("gives an interval one late tick, then its usual cadence", async () => {
+  test("makes an interval timer fire once on resuming, and then on its original schedule", async () => {
     const registry = worldHarness(MACHINES);
     const { note, read } = logOf(registry);
     registry.at(5, () => void clockOf(registry).interval(ms(30), () => note("tick")));

@@ -68,7 +68,7 @@ test.each(["messages", "connections"])(
   },
 );
 
-test("bytes are charged at both ends", async () => {
+test("the CPU cost per byte of a message is charged to both its sender and its receiver", async () => {
   const outcome = await simulate({ cpu: { kilobyte: "1ms" } });
   expect(usedUs(outcome)).toBe(2 * outcome.statistics.network.bytes);
 });

@@ -131,7 +131,7 @@ describe("a disk", () => {
     ]);
   });
 
-  test("completes each batched sync under its own caller's cause", async () => {
+  test("attributes each sync's completion to its own caller, even when several syncs are batched", async () => {
     const registry = worldHarness(MACHINES);
     const causes: string[] = [];
     for (const ms of [1, 1.2, 1.4]) {
@@ -211,7 +211,7 @@ describe("a crash", () => {
     }
   });
 
-  test("changes the disk's number only if the disk is lost", async () => {
+  test("gives the machine a disk with a new identity only if the old disk is lost", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "crash", { startMs: 10, endMs: 20, machine: "n1", keepsDisk: true });
     injure(registry, "crash", { startMs: 30, endMs: 40, machine: "n1" });

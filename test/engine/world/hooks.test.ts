@@ -28,7 +28,7 @@ test("hooks.maybe returns true with the plan's probability, and never for an unl
   expect(taken("__proto__")).toBe(0);
 });
 
-test("hooks.maybe is false after the faults end, and hooks of a dead incarnation do nothing", () => {
+test("hooks.maybe injects nothing once the fault phase is over or its node has crashed", () => {
   expect(board({ always: 1 }, 0).hooksOf(life).maybe("always")).toBe(false);
   const hooks = board({ always: 1 });
   const dead = hooks.hooksOf({ ...life, isAlive: false });

@@ -26,7 +26,7 @@ describe("per-message latency settings", () => {
     expect(registry.arrivals.map(({ atUs }) => atUs)).toEqual([6000]);
   });
 
-  test("add awayMs for machines other than the nearest one", async () => {
+  test("delay a message by an extra awayMs if its receiver is not the nearest machine", async () => {
     const registry = worldHarness(["n1", "n2", "n3"], {
       ...base,
       near: { machines: ["n2", "n3"], awayMs: 75 },

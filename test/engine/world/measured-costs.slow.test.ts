@@ -53,7 +53,7 @@ test("a read's latency adds up its handler costs and one socket write and read p
   expect(latenciesUs(await simulate({ costs }))[0]).toBe(400 + 2 * (100 + 1000 + 50) + 20 + 3);
 });
 
-test("the wake-up cost is charged to an idle machine, but not to a busy one", async () => {
+test("a get costs an extra 30 µs of wake-up time on an idle machine, but not on a busy one", async () => {
   const alone = { fields: { cluster: { machines: 1 } }, costs: { getUs: 100, wakeUs: 30 } };
   expect(latenciesUs(await simulate(alone)).slice(0, 2)).toEqual([130, 100]);
 });
@@ -121,7 +121,7 @@ test("machines that share cores wait for each other, and for their clients", asy
   expect(await timeUs(1, 500)).toBe(90_000);
 });
 
-test("SharedCores runs ready work on a free core while another core is booked ahead", () => {
+test("SharedCores starts a task at once on a free core, even if the other core has later work queued", () => {
   const cores = new SharedCores(2);
   expect([cores.run(0, 10), cores.run(10, 10), cores.run(0, 5), cores.run(0, 5)]).toEqual([10, 20, 5, 10]);
 });

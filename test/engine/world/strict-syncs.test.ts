@@ -27,7 +27,7 @@ test("without strict syncs, any sync makes all creations and renames durable", a
   expect(await namesAfter("/a/state", false)).toEqual(["state", "unsynced"]);
 });
 
-test("a sync does not cover what changes while it runs", async () => {
+test("a file created while its folder's sync is in progress is lost in a crash", async () => {
   const tree = new FileTree(() => 0);
   const endSync = tree.beginSync(tree.root);
   await computerOf(tree).writeFile("/late", "");

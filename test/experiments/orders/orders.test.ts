@@ -161,7 +161,7 @@ describe("the interleavings of two one-message calls on different machines", () 
     expect(orders).toContainEqual([1, 3, 0, 2]);
   });
 
-  test("include an overlapping one in an exact search", async () => {
+  test("number three in an exact search, including one in which the calls overlap", async () => {
     expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
   });
 

@@ -30,7 +30,7 @@ test("least squares recovers individual costs from combined timings of several p
   expect(rounded(costsOf(joined(parts)))).toEqual({ read: 7, get: 20, set: 3, store: 11 });
 });
 
-test("least squares gives no negative cost, and zero for work that never occurred", () => {
+test("fitting CPU costs by least squares gives no negative cost, and zero for work that never occurred", () => {
   const costs = costsOf(sumsOf(["a", "b", "never"], samplesOf([10, -2], "c")));
   expect(rounded(costs)).toEqual({ a: 8, b: 0, never: 0 });
 });

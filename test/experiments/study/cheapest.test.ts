@@ -77,7 +77,7 @@ describe("the search for the cheapest policy that meets all bounds", () => {
     expect(eliminations(verdict)).toMatchObject([{ isCertain: false }, { isCertain: true }]);
   });
 
-  test("leaves an upper bound undecided while the quantile's interval has no upper end", () => {
+  test('does not decide "read-p99 < 20ms" while the confidence interval of p99 has no upper end', () => {
     const verdict = judge("read-p99 < 20ms", () => ({ ...about(10, 1), isOpen: true }));
     expect(eliminations(verdict)).toMatchObject([{ isCertain: false }, { isCertain: false }]);
     expect(judge("read-p99 > 5ms", () => ({ ...about(10, 1), isOpen: true })).cheapest).toBe("quorum");
@@ -226,7 +226,7 @@ seeds: 12
 });
 
 describe("dominance between policies", () => {
-  test("holds despite an insignificantly worse latency", () => {
+  test("ranks a policy with fewer messages as better even if its latency is worse within the noise", () => {
     const report = reportOf("read-p99 < 50ms", (policy) => about(policy === "abd" ? 12.2 : 12.3, 0.4));
     expect(sentences(report).at(-1)).toBe(
       "abd is dominated by quorum, which guarantees at least as much: worse in messages, and not significantly better in any " +

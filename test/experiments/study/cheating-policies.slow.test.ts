@@ -51,34 +51,37 @@ const files = readdirSync(folder).filter(
 );
 
 /** A recommended policy must meet the bounds in every condition, so it is enough that the cheats fail in the first. */
-test.each(files)("no cheating policy wins %s", async (file) => {
-  const study = readStudy(folder + file);
-  const honest = defined(study.candidates.at(-1));
-  const first = defined(study.conditions[0]);
-  // The cheats have no calibrated CPU costs.
-  const { cpu: _cpu, application, ...others } = defined(first.scenarios.get(honest.setting));
-  // A policy that rejects all writes cannot be warmed, so all start empty.
-  const scenario = { ...others, ...(application && { application: { ...application, warm: false } }) };
-  const report = await explore(
-    {
-      ...study,
-      seeds: 2,
-      // These concern only the honest policy, or need the other conditions.
-      confirmSeeds: 0,
-      safeLoad: undefined,
-      years: [],
-      baseline: honest.name,
-      candidates: [honest, ...CHEATS.map(({ name }) => ({ ...honest, name, policy: name }))],
-      conditions: [{ ...first, scenarios: new Map([[honest.setting, scenario]]) }],
-    },
-    { pool: { slotCount: 1, perform: (task) => runCell(task, withCheats), close: async () => undefined } },
-  );
-  expect(report.rows.map(({ failed }) => failed.first)).toEqual([null, null, null, null]);
-  expect(dominancesOf(report).filter(({ worse }) => worse === honest.name)).toEqual([]);
-  // A wide interval is not enough, since more seeds would narrow it. The value itself must violate a bound, or be missing.
-  const stillIn = (report.search?.candidates.slice(1) ?? []).filter(({ bounds = [] }) =>
-    bounds.every(({ bound, estimate }) => meets(expectationOf(bound).bound, estimate.value)),
-  );
-  expect(stillIn).toEqual([]);
-  expect(report.search === null).toBe(study.bounds.length === 0);
-});
+test.each(files)(
+  "the study %s never recommends a deliberately broken policy over a correct one",
+  async (file) => {
+    const study = readStudy(folder + file);
+    const honest = defined(study.candidates.at(-1));
+    const first = defined(study.conditions[0]);
+    // The cheats have no calibrated CPU costs.
+    const { cpu: _cpu, application, ...others } = defined(first.scenarios.get(honest.setting));
+    // A policy that rejects all writes cannot be warmed, so all start empty.
+    const scenario = { ...others, ...(application && { application: { ...application, warm: false } }) };
+    const report = await explore(
+      {
+        ...study,
+        seeds: 2,
+        // These concern only the honest policy, or need the other conditions.
+        confirmSeeds: 0,
+        safeLoad: undefined,
+        years: [],
+        baseline: honest.name,
+        candidates: [honest, ...CHEATS.map(({ name }) => ({ ...honest, name, policy: name }))],
+        conditions: [{ ...first, scenarios: new Map([[honest.setting, scenario]]) }],
+      },
+      { pool: { slotCount: 1, perform: (task) => runCell(task, withCheats), close: async () => undefined } },
+    );
+    expect(report.rows.map(({ failed }) => failed.first)).toEqual([null, null, null, null]);
+    expect(dominancesOf(report).filter(({ worse }) => worse === honest.name)).toEqual([]);
+    // A wide interval is not enough, since more seeds would narrow it. The value itself must violate a bound, or be missing.
+    const stillIn = (report.search?.candidates.slice(1) ?? []).filter(({ bounds = [] }) =>
+      bounds.every(({ bound, estimate }) => meets(expectationOf(bound).bound, estimate.value)),
+    );
+    expect(stillIn).toEqual([]);
+    expect(report.search === null).toBe(study.bounds.length === 0);
+  },
+);

@@ -88,7 +88,7 @@ test.each([["abd"], ["abd", "quorum"], ["quorum", "abd"]])(
   },
 );
 
-test("a bound that cannot be measured under any of a candidate's conditions is not met", async () => {
+test("a candidate is not recommended if a required metric could not be measured for it at all", async () => {
   const settings = { plain: {}, backed: { origin: { concurrency: 1, serviceTime: "1ms" } } };
   const scenario = { workload: { rate: 5, mix: { get: 1 } } };
   const report = await reportOn({ scenario, settings, bounds: ["origin-load < 5"] }, () => ({
@@ -112,11 +112,14 @@ describe("a study's recommended policy", () => {
     expect(search?.cheapest).toBeNull();
   });
 
-  test.each([0, 19])("is provisional with %i fresh seeds", async (confirmSeeds) => {
-    expect(textOf(await reportOn({ ...GAP, confirmSeeds }, slowIn(40)))).toContain(
-      "**Provisional: quorum is the cheapest",
-    );
-  });
+  test.each([0, 19])(
+    "is marked as provisional if it was confirmed on only %i new seeds",
+    async (confirmSeeds) => {
+      expect(textOf(await reportOn({ ...GAP, confirmSeeds }, slowIn(40)))).toContain(
+        "**Provisional: quorum is the cheapest",
+      );
+    },
+  );
 });
 
 test("a safe rate is lowered until fresh seeds survive it", async () => {

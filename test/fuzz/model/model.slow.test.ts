@@ -17,7 +17,7 @@ test("the model has a value as present before its earliest expiry and absent aft
   expect(model.presenceOf("other", span(20, 21))).toBe("absent");
 });
 
-test("in the model, a touch never shortens a TTL, and a clock step back delays only the latest expiry", () => {
+test("the reference model never lets a touch shorten a TTL, and allows later expiry after the clock is set back", () => {
   const model = createModel(() => 0);
   model.write("k", "v", 100, span(0, 0));
   model.extend("k", 10, span(5, 5));

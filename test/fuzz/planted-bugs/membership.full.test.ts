@@ -18,7 +18,7 @@ const DRAWS = 20;
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("the membership fuzzers catch members that keep their old zones", async () => {
+test("the membership fuzzers catch a planted bug in which a member's change of zone is ignored", async () => {
   const { membersAfter } = configuration;
   vi.spyOn(configuration, "membersAfter").mockImplementation((before, ...rest) =>
     membersAfter(before, ...rest).map(

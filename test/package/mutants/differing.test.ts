@@ -7,7 +7,7 @@ function stepOf({ row, seed }: HuntRun, fingerprint: string, asked: readonly num
   return { ...run, fingerprint, asked };
 }
 
-test("only runs that reached the mutant are compared with the original, one per scenario first", async () => {
+test("only runs that executed the mutated code are rerun without the mutation, starting with one per scenario", async () => {
   const made: string[] = [];
   const compare = createComparison((task, onStep) => {
     for (const run of task.type === "repeat" ? task.runs : []) {

@@ -53,7 +53,7 @@ test("a patch that kills the process counts as found", async () => {
   expect(missed).toEqual([0, 1, 2, 3, 5]);
 });
 
-test("patches that break something only together are not found", async () => {
+test("two injected bugs that cause a failure only in combination are not counted as found", async () => {
   const { found } = await hunt((_, on) => (on.includes(1) && on.includes(4) ? "broken" : null));
   expect(found).toEqual({});
 });
@@ -65,7 +65,7 @@ test("mutations of overlapping code are enabled one at a time, so that one canno
   expect(Object.keys((await hunt(breaks, [[0, 1]])).found)).toEqual(["1"]);
 });
 
-test("the search throws if a run fails without any patch", async () => {
+test("the mutation search throws if a run fails with no injected bug enabled", async () => {
   await expect(hunt((seed) => (seed === 2 ? "broken" : null))).rejects.toThrow(
     "without a patch: broken (s, p, seed 2). Repair that first",
   );

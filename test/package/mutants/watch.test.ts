@@ -39,10 +39,10 @@ test("instrumented code counts hits of an arrow function's expression body", () 
   expect(call(BRANCHES, [10], 1)).toEqual([[1, 2], 2]);
 });
 
-test("several lines of one statement count once", () => {
+test("two watched lines of the same statement count as one hit when it runs", () => {
   expect(call(BRANCHES, [9, 11], 1)).toEqual([[1, 2], 1]);
 });
 
-test("a line outside of every function is not watched", () => {
+test("a watched line at module level, outside any function, records no hit", () => {
   expect(call("const one = 1;\nexport default () => one", [1])).toEqual([1, 0]);
 });

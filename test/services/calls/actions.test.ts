@@ -130,10 +130,13 @@ test.each([
   ["PREPARE TRANSACTION 'a'", "PREPARE TRANSACTION", ", but the commit was not confirmed"],
   ["EXECUTE debit(1)", "UPDATE 1", ", never committed"],
   ["UPDATE t SET n = CASE WHEN n > 0 THEN 1 END", "UPDATE 1", ", never committed"],
-])("a transaction whose last call is %s, with the tag %s, is reported as updated%s", (sql, tag, ending) => {
-  const calls = postgresCalls(["BEGIN", "BEGIN"], UPDATE, [sql, tag]);
-  expect(describeChanges(calls)(calls[1] as Call)).toBe(`t: 1 row updated${ending}`);
-});
+])(
+  "a transaction that ends with %s, for which PostgreSQL replies %s, is described as: 1 row updated%s",
+  (sql, tag, ending) => {
+    const calls = postgresCalls(["BEGIN", "BEGIN"], UPDATE, [sql, tag]);
+    expect(describeChanges(calls)(calls[1] as Call)).toBe(`t: 1 row updated${ending}`);
+  },
+);
 
 function mysqlPacket(sequence: number, ...payload: (number[] | Buffer)[]): Buffer {
   const bytes = Buffer.concat(payload.map((part) => Buffer.from(part)));
@@ -144,7 +147,7 @@ test.each([
   ["is open", [0, 0, 0, 3, 0, 0, 0], "committed"],
   ["was rolled back after a deadlock", [0xff, 0xbd, 0x04], "open"],
 ])(
-  "MySQL: a second BEGIN commits only if the transaction is still open, and here it %s",
+  "MySQL: a second BEGIN counts as a commit only if a transaction is open (here the first one %s)",
   (_, reply, outcome) => {
     const inTransaction = [0, 0, 0, 3, 0, 0, 0];
     const query = (sql: string, response: number[]): Write[] => [

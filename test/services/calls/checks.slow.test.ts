@@ -119,7 +119,7 @@ test.each<[string, string, string, number, object?]>([
   ["relay", "drops requests on SIGTERM", web, 1, SIGTERM],
   ["exit", "drops requests on SIGTERM", web, 1, SIGTERM],
 ])(
-  "route %s: the warning says that app %s, and a replay names the source line",
+  'calling the buggy route %s gives the warning "app %s", and a replay points to that route\'s source line',
   async (route, text, system, count, fault?) => {
     const [plan, options] = await prepare(system, route, count, fault);
     const [light, { outcome }] = [await run(plan, options), await replay(plan, options)];

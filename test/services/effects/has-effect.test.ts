@@ -37,7 +37,7 @@ test.each([
   },
 );
 
-test("a Redis SET by a search counts for hasEffect, but not for hasEffectInDatabase", () => {
+test("a route that only sets a Redis key counts as having an effect, but not as changing a database", () => {
   const changes = changesOf("SET results:*", "OK", "redis");
   expect([hasEffect, hasEffectInDatabase].map((has) => has("POST /search", changes, []))).toEqual([
     true,

@@ -66,7 +66,7 @@ test("a schema that validates a copy of the body yields bounds, enum arrays and 
   });
 });
 
-test("optional fields are omitted if the service reports only its first validation error", async () => {
+test("init learns a body with only the required field from a service that reports one validation error at a time", async () => {
   const { shape } = await learn((body) => {
     const { expiry, target, domain } = body as Record<string, unknown>;
     if (target === undefined) return "Target is missing.";
@@ -168,7 +168,7 @@ test("routes() rejects a malformed route key", () => {
   expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
 });
 
-test("schemaOf treats fields and values that only resemble shape keywords as literals", () => {
+test("schemaOf treats keys and strings that only look like its shorthand syntax as literal values", () => {
   expect(schemaOf({ $schema: "v1", $optional: true, "done?": "string(x)" })).toEqual({
     type: "object",
     properties: { $schema: { enum: ["v1"] }, $optional: { const: true }, "done?": { enum: ["string(x)"] } },

@@ -81,7 +81,7 @@ describe("values that the script does not determine", () => {
     expect(argumentsInInit(`A=one; LIST=(a b); IFS=$(cat separators); curl ${word}`)).toEqual([UNKNOWN]);
   });
 
-  test("init assumes that an unknown value differs from a known one", () => {
+  test("init takes the false branch when a script tests whether $(id -u) equals 0", () => {
     expect(argumentsInInit('[ "$(id -u)" = 0 ] && curl root || curl other')).toEqual(["other"]);
     expect(argumentsInInit('[[ "$(id -u)" != 0 ]] && curl other || curl root')).toEqual(["other"]);
   });

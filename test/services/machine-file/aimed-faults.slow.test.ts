@@ -166,7 +166,7 @@ test("fault targeting weights rare and frequent steps equally, and abandons a st
   expect([1e6, 2e6].map((nowUs) => waiting(beat, nowUs))).toEqual([false, true]);
 });
 
-test('the fault target "each" covers every effect at every step within two seeds per step', async () => {
+test('with the fault target "each", 24 seeds try all 8 fault effects on each of 12 kinds of call', async () => {
   const registry = await load(policy);
   const kinds = new Map(
     "abcdefghijkl".split("").map((name) => [name, { name, timesUs: [1, 1e6], effects: EFFECTS }]),

@@ -25,7 +25,7 @@ test("PostgreSQL falls back to PGlite with the same data", () => {
   expect(fallbackOnMac({ postgres })).toEqual({ postgres: { fallback: true, data: "a.sql" } });
 });
 
-test("Redis falls back to cache() with the recorded password", () => {
+test("without a Redis server, the project's cache server stands in for it and uses the recorded password", () => {
   expect(fallbackOnMac({ redis: { fallback: true, data: "password" } })).toMatchObject({
     program: "phyxius-cache",
     env: { PHYXIUS_PASSWORD: "sesame" },

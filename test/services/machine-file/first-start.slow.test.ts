@@ -52,13 +52,16 @@ test("runs start from a snapshot of a slow first start, unless the plan tests st
 test.runIf(isFull).each([
   ["is short", "env: { STEPS: 50 }"],
   ["cannot be followed by another", "env: { STEPS: 150, ONLY_ONCE: 1 }"],
-])("a first start that %s is not replaced by a snapshot", async (_, settings) => {
-  const { draw, runPlan } = await systemOf(`other-${settings.length}`, settings);
-  expect(await runPlan({ ...draw(1), faults: [] })).toMatchObject({ skips: false, firstLine: "migrating" });
-});
+])(
+  "a service's first startup is simulated in full, not restored from a snapshot, if it %s",
+  async (_, settings) => {
+    const { draw, runPlan } = await systemOf(`other-${settings.length}`, settings);
+    expect(await runPlan({ ...draw(1), faults: [] })).toMatchObject({ skips: false, firstLine: "migrating" });
+  },
+);
 
 test.runIf(isFull)(
-  "only the case in which replicas start together begins with an empty database",
+  "the partial-failure search starts from an empty database only in the trial that tests simultaneous startup",
   async () => {
     files.fileOf("idle.mjs", "setInterval(() => {}, 60_000);");
     const { system, policy } = await systemOf(

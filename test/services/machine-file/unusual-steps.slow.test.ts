@@ -100,7 +100,7 @@ test.each<[AimedFault["effect"], AimedFault["on"], number[]]>([
   ["clog-in", "self", [1, 1.5]],
   ["clog-out", "receiver", [1, 1.5]],
   ["cut", "self", [1.5, 1.5]],
-])("with the fault %s on %s, the request and its response arrive after %j s", async (effect, on, seconds) => {
+])("the fault %s on %s delays a request and its response until %j seconds", async (effect, on, seconds) => {
   const { facts = [] } = await runWith({ effect, on });
   expect(facts.map(({ atUs }) => Math.floor(atUs / 500_000) / 2)).toEqual(seconds);
 });
@@ -129,7 +129,7 @@ test("a plan without the file-steps rule records no steps for file writes and re
   );
 });
 
-test('the scenario set "replicas" is a default only for a program on several machines', async () => {
+test('the "replicas" scenarios run by default only if a program runs on several machines', async () => {
   expect(await usualSets([policy])).toEqual(["dense", "replicas"]);
   expect(await usualSets([systemWith("single", "", 1)])).toEqual(["dense"]);
 });

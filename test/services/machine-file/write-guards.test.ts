@@ -18,7 +18,7 @@ const requests = withInventory(
   inventoryOf([...labels.values()].map((label) => ({ label }))),
 );
 
-test("a write dropped by the route survey still counts in the total, and an unused read as working", () => {
+test("a write route that cannot be searched is still listed among the writes, and a read that no search uses as working", () => {
   expect(requests).toMatchObject({ writes: ["POST /pay", "POST /refund"], searchable: ["POST /pay"] });
   expect(requests.worked).toContain("GET /balance");
 });
@@ -34,7 +34,7 @@ test.each([[[]], [["POST /pay"]]])(
   },
 );
 
-test("an unmet searchedWrites minimum is reported with the write that cannot be searched", () => {
+test("when fewer write routes can be searched than searchedWrites requires, the message names the route and the reason", () => {
   const catalog = { requests, skipped: [{ request: "POST /refund", why: "never accepted (HTTP 409)" }] };
   expect(searchShortfallOf(catalog, 2)).toContain("but 1 can be. POST /refund: never accepted (HTTP 409).");
   expect(searchShortfallOf(catalog, 1)).toBeUndefined();

@@ -33,7 +33,7 @@ test.each<[string, Partial<RecordedCall>]>([
   expect(keptOf([...polls, other])).toEqual([...polls.slice(0, 50), other]);
 });
 
-test("calls whose fields always differ are kept up to a limit", () => {
+test("the recorder keeps at most 1,000 outgoing calls even if each has different fields", () => {
   const calls = Array.from({ length: 1100 }, (_, at) => ({ ...poll(at), body: encoded({ [`f${at}`]: 1 }) }));
   expect(keptOf(calls)).toHaveLength(1000);
 });

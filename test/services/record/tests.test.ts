@@ -63,7 +63,7 @@ describe("choosing which requests recorded from tests to replay", () => {
   const [requests, replays] = [all.map(([each]) => each), new Map(all.map(([{ id }, its]) => [id, its]))];
   const source = createSource(requests, replays);
 
-  test("includes one request of each kind, and a rejected request only if it writes data", () => {
+  test("keeps one request of each kind, and uses a write that got 401 only in the race search", () => {
     expect([source.operations, source.onlyForRaces]).toEqual([
       ["list", "any", "wrong"],
       new Map([["wrong", 401]]),

@@ -32,7 +32,7 @@ test("withLinks replaces lookups and constants with learned references, keeping 
   );
 });
 
-test("linksBetween ignores a reference that only stands in for a rejected creation", () => {
+test("linksBetween learns no link from a request that used a listed id only because the creating request was rejected", () => {
   expect(linksBetween(fileWith("{{create.body.id}}"), fileWith("{{list.body.0.id}}"), "create")).toEqual([]);
 });
 

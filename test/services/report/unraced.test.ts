@@ -31,7 +31,7 @@ function reportOf(isJudged: readonly boolean[], why?: string) {
 
 const CAVEAT = ", but 1 route could not be raced against every rival";
 
-test("a write counts as raced once all of its request pairs have a verdict", () => {
+test('the report\'s "raced N of 2" counts a write route only once all its request pairs have been judged', () => {
   expect(reportOf([true])).toEqual(["clean", "raced 1 of 2", "", ""]);
   expect(reportOf([true, true])).toEqual(["clean", "raced 2 of 2", "", ""]);
 });

@@ -134,7 +134,7 @@ test("a targeted fault drops one datagram, and stop() ends an isolation early", 
     assert.deepEqual(await received(sim), ["prepare", "commit", "next"]);
   }));
 
-test("a targeted stall also applies to messages between cache nodes", () =>
+test("a 200 ms stall fault aimed at any message delays writes between cache nodes by at least that long", () =>
   simulate({ nodes: 3, seeds: 1, report: false }, async (sim) => {
     sim.fault({ kind: "aimed", effect: "stall", target: "any", lastsMs: 200 });
     const startMs = sim.now();

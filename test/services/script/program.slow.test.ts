@@ -207,7 +207,7 @@ test("the peers example passes under node:test, from another working directory",
   expect(code).toBe(0);
 });
 
-test("an inline system rejects functions that a machine would have to run", async () => {
+test("a system passed directly to simulate is rejected if a mock's routes are functions, which need a system file", async () => {
   const machines = { ...stores.machines, pay: http({ routes: { "*": () => "" } }) };
   await expect(run({ machines }, () => {})).rejects.toThrow(/system.machines.pay: .*machine file/);
 });

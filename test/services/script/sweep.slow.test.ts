@@ -56,7 +56,7 @@ test("a mock service with trouble: {} gets no faults, and the untried faults nam
   ]);
 });
 
-test("an untried fault names the source line of a retry that happens only after another fault", async () => {
+test("a fault that was not tried on a retried call is listed with that call's source line", async () => {
   const { untried } = await simulate({ ...QUICK, system: systemWith("retried", "{ lost: 0.001 }") }, (sim) =>
     sim.fetch("http://shop/buy", { method: "POST" }).catch(() => {}),
   );

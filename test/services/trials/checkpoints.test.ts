@@ -327,7 +327,7 @@ test("the race search runs two concurrent copies of a request that increments an
   expect(rivalsIn(await racesOf({ hit }, post("hit")), "hit")).toEqual([": hit + hit"]);
 });
 
-test("a sign-up that reads before it inserts is raced", async () => {
+test("the race search covers a sign-up that reads the users table before inserting into it", async () => {
   const signup: Routes[string] = async (handling) => (
     await handling.read("users"),
     creating("users")(handling)
@@ -360,7 +360,7 @@ test("with generated requests, shipping two orders of one product reveals a lost
   expect(findings.map(({ cause }) => cause)).toEqual(["lost-update: products.stock"]);
 });
 
-test("with generated requests, a second order that cannot be created is reported as a coverage gap", async () => {
+test("the race search lists shipping as untested if it cannot create a second order", async () => {
   const { obligations } = await catalogOf("races", SHOP, { source: generatedShop(1) });
   expect(obligations).toMatchObject([
     { request: "ship", why: "no request for a second order was accepted and touched the same row" },
@@ -436,7 +436,7 @@ test("the replay waits for background work that the next request needs", async (
   expect(pairsIn(catalog)).toContain("upload: publish + publish");
 });
 
-test("the setup repeats an order with its recorded quantity until only one more fits the limit", async () => {
+test("with a limit of 9 items, the race search places three orders of 2 and then races two more", async () => {
   const order: Routes[string] = async ({ read, write, body }) => {
     const sum = [body, ...(await read("orders"))].reduce(
       (total, { quantity }) => total + Number(quantity),
@@ -561,7 +561,7 @@ test.each([
   [[], ["a", "b", "c", "b"]],
   [["c"], ["a", "b", "c", "reboot", "a", "b"]],
 ])(
-  "with in-memory state from %j, rewinding two checkpoints and advancing one sends %j",
+  "when the requests %j change in-memory state, moving to an earlier setup state and forward again performs %j",
   async (remembered, sent) => {
     const site = scriptedSite({ a: creating("a"), b: creating("b"), c: creating("c"), [LOG_IN]: listing() });
     const runner = await TrialRunner.open(site, 0);
@@ -596,7 +596,7 @@ test("restoring a checkpoint restores the client's cookies", async () => {
   expect(received.map(({ headers }) => headers.get("cookie"))).toEqual([null, "sid=1", "sid=1"]);
 });
 
-test("a client sends the recorded value for a field whose reference was dropped", async () => {
+test("a field that is no longer treated as a reference to an earlier response is sent with its recorded value", async () => {
   const { received, send } = clientOf(
     post("book", { seat: "{{room.body.id}}" }, { encoding: "json", recorded: [7] }),
   );
@@ -661,7 +661,7 @@ test("a route that a transfer's recipient may not use is reported as a coverage 
   ]);
 });
 
-test("a transfer sent as the recipient uses that user's session, and targets the original sender", async () => {
+test("a recorded transfer replayed as the other user is sent with that user's cookie and addressed to the first user", async () => {
   const signUps = ["user", "friend"].map((account, at) =>
     post(`signup${at}`, { email: "{{user.email}}" }, { isSignIn: true, account, encoding: "json" }),
   );

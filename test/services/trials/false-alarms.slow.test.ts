@@ -95,7 +95,7 @@ describe("the race search with random values", () => {
     );
   });
 
-  test("a column that is random in one row is still compared in another row", async () => {
+  test("finds a lost update in one row although the same column is random in another row", async () => {
     const choose = chooser(1);
     const causes = await causesOf({
       async [SETUP](handling) {

@@ -183,12 +183,15 @@ test.each([
   ["a text", (ms: number) => new Date(ms).toISOString()],
   ["seconds", (ms: number) => ms / 1000],
   ["milliseconds", (ms: number) => ms],
-])("a row counts as a credential if its timestamp (%s) is minutes after the request", (_, timeOf) => {
-  const calls = [{ ...httpCall("/q"), sentAt: { timeUs: 600e6, event: 0, order: 0 } }];
-  const rowAt = (table: string, seconds: number) =>
-    added(table, { t: timeOf(Date.parse(NOW) + seconds * 1000) });
-  expect([...credentialTables(seen([rowAt("y", 660), rowAt("z", 900)], { calls }))]).toEqual(["z"]);
-});
+])(
+  "a row with a timestamp (as %s) five minutes in the future counts as a credential, but not one minute",
+  (_, timeOf) => {
+    const calls = [{ ...httpCall("/q"), sentAt: { timeUs: 600e6, event: 0, order: 0 } }];
+    const rowAt = (table: string, seconds: number) =>
+      added(table, { t: timeOf(Date.parse(NOW) + seconds * 1000) });
+    expect([...credentialTables(seen([rowAt("y", 660), rowAt("z", 900)], { calls }))]).toEqual(["z"]);
+  },
+);
 
 test.each<[string, string, Parameters<typeof httpCall>[1], Data, boolean]>([
   ["a cookie", "id", { headers: { cookie: SECRET } }, {}, true],
@@ -216,7 +219,7 @@ test.each<[string, Data, boolean]>([
   );
 });
 
-test("only the client's idempotency key counts, and only an idempotency header forwards it", () => {
+test("an idempotency key is taken only from the client's request, and counts as forwarded only in an idempotency header", () => {
   const keyed = (key: string, from = "clients") =>
     httpCall("/z", { from, headers: { "idempotency-key": key } });
   const ping = { ...keyed("b"), request: { ...keyed("b").request, isHousekeeping: true } };

@@ -763,7 +763,7 @@ test("every partial-failure rule has a test case and a section in the manual", (
   expect(listed("Warning")).toEqual(Object.keys(WARNINGS));
 });
 
-test("a lost write is only a warning if a stub lacks the called route, but a crash still fails", () => {
+test('a lost write is only a warning if a mock answered "there is no route", but a crash is still a failure', () => {
   const unknown = {
     ...httpCall("/q"),
     answer: { status: "404", summary: "404 there is no route" },

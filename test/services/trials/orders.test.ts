@@ -186,7 +186,7 @@ describe("choice of interleavings", () => {
     );
   });
 
-  test("when a request has too many waits, its file write is kept as a pause point", () => {
+  test("a request with 30 file reads and one file write is still paused at the write, although interleavings are capped", () => {
     const orders = twice(
       profile(["w a"], {
         waits: [...Array<"file read">(30).fill("file read"), "file write"],
@@ -277,7 +277,7 @@ describe("choice of request pairs", () => {
     ]);
   });
 
-  test("a read that writes to a cache is paired only with itself", async () => {
+  test("a read that fills a cache is raced against itself, but not against a read of another resource", async () => {
     const caching = operation("a", ["r t", "w cache"], { isRead: true });
     expect(await namesOf([caching], ["resource=1"])).toEqual(["a + a"]);
   });

@@ -279,7 +279,7 @@ test("a duplicated value gives a single duplicate-value finding", async () => {
   ).toEqual(["duplicate-value"]);
 });
 
-test("a stale read that is gone on the confirming run counts as healed", async () => {
+test("a stale read that does not recur when the race is rerun from a fresh boot is not reported as a bug", async () => {
   const showing = (n: number) => ({ ...stored(2, 1), reads: [answer(200, { n })] });
   const race: Script["race"] = (_, { isFromBoot }) => showing(isFromBoot ? 2 : 0);
   expect(await tried({ inTurn: showing, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });

@@ -48,7 +48,7 @@ test("a report keeps a table's name even if an operation has the same name", () 
   ]);
 });
 
-test("a report does not present a 5xx as the response that was expected", () => {
+test("a race report does not cite a sequential run's 500 as the correct response", () => {
   expect(harmIn(seen([201, 201], [one, two]), seen([201, answer(500, "oops")], [one]))).toEqual([
     "zork has 2 new rows; one after the other it has 1.",
   ]);

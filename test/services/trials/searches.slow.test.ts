@@ -96,7 +96,7 @@ describe("the partial-failure search", () => {
     ).toEqual(["error 1,retry 1,reset 1,retry 1,reset 1,slow 1", "kill 1,SIGTERM 1"]);
   });
 
-  test("a write in two statements is reported as part-visible, unless all-or-none is off", async () => {
+  test("reports a non-atomic two-statement write as partly visible, unless the all-or-none check is off", async () => {
     expect(await rulesOf(inTwoSteps)).toEqual(["part-visible"]);
     expect(await rulesOf(inTwoSteps, { settings: { checks: { "all-or-none": "off" } } })).toEqual([]);
   });
@@ -326,7 +326,7 @@ describe("searches on unusual services", () => {
     expect([...new Set(faults.pairs.map(({ pair }) => pair.requests[0]))]).toEqual(["POST /a-1"]);
   });
 
-  test('a sign-in step is noted as "tried only for races" by the partial-failure search alone', async () => {
+  test("a route reserved for the race search is listed as skipped only in the partial-failure search's notes", async () => {
     const routes: Routes = {
       "POST /a": adding,
       "POST /b": ({ read, write }) => read("b").then(() => write({ b: {} })),

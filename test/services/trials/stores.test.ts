@@ -18,7 +18,7 @@ const rows = (table: string, ...stored: string[]): Rows => ({
 const taken = (snapshot: Snapshot): string[] =>
   snapshot.take().map(({ table, place, stored, count }) => `${table} ${place} ${stored} ${count}`);
 
-test("netOf sums the counts of equal rows, but not across tables or machines", () => {
+test("netOf nets the insertions and deletions of equal rows, separately for each table and machine", () => {
   const effect = (value: number, count: number, rest = {}): Effect => ({
     machine: "m",
     table: "t",

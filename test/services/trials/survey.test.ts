@@ -55,17 +55,20 @@ describe("probing each route before a search", () => {
     [{ resource: 1 }, 1, true],
     [{ user: 2, owner: 2 }, 2, true],
     [{ user: 2, owner: 2 }, 1, false],
-  ])("finds a request that needs the choice %j with %i users: %s", async (wanted, userCount, isFound) => {
-    const routes: Routes = {
-      "POST /a": ({ body }) => Promise.resolve(body["style"] !== 2 ? 422 : body["fits"] ? 200 : 404),
-    };
-    const source = sourceOf(routes, (choice) => ({
-      style: choice.style,
-      fits: JSON.stringify({ ...choice, ...wanted }) === JSON.stringify(choice),
-    }));
-    const { states, refused } = await surveyed(routes, { ...source, styleCount: 3 }, userCount);
-    expect([states.length, refused.get("POST /a")?.status]).toEqual(isFound ? [1, undefined] : [0, 404]);
-  });
+  ])(
+    "whether a request that needs %j can be made to succeed with %i users is %s",
+    async (wanted, userCount, isFound) => {
+      const routes: Routes = {
+        "POST /a": ({ body }) => Promise.resolve(body["style"] !== 2 ? 422 : body["fits"] ? 200 : 404),
+      };
+      const source = sourceOf(routes, (choice) => ({
+        style: choice.style,
+        fits: JSON.stringify({ ...choice, ...wanted }) === JSON.stringify(choice),
+      }));
+      const { states, refused } = await surveyed(routes, { ...source, styleCount: 3 }, userCount);
+      expect([states.length, refused.get("POST /a")?.status]).toEqual(isFound ? [1, undefined] : [0, 404]);
+    },
+  );
 
   test.each([
     [400, "tries", true],
@@ -101,7 +104,7 @@ describe("probing each route before a search", () => {
     ]);
   });
 
-  test("detects in-memory state through a changed read or a rejected repeat", async () => {
+  test("detects that a route keeps state in memory when a later read changes or a repeat gets 409", async () => {
     const { survey } = await surveyed({
       "GET /a": ({ memory }) => Promise.resolve({ name: memory.get("shown") ?? null }),
       "POST /shown": ({ memory }) => Promise.resolve(void memory.set("shown", "yes")),
@@ -146,7 +149,7 @@ describe("probing each route before a search", () => {
     [3, 429, ["a", "b", "c", "d"]],
     [20, 409, null],
   ])(
-    "with %i seats and then status %i, finds the requests up to the limit: %j",
+    "for a route with %i seats that then returns %i, generates the requests %j to reach its limit",
     async (seats, status, names) => {
       const { survey, of } = await surveyed({
         "POST /a": async ({ read, write, body }) =>

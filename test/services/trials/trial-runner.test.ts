@@ -115,7 +115,7 @@ test("TrialRunner waits for back-to-back calls that follow the response", async 
   expect((await observe([ADD])).effects).toHaveLength(20);
 });
 
-test("OpenTrial excludes the writes of reads from its effects, but still undoes them", async () => {
+test("writes made by a verification read do not count as a trial's effects, but are undone when it ends", async () => {
   const { runner, tables } = await opened();
   const trial = new OpenTrial(runner);
   await trial.answerTo(trial.send(ADD));
@@ -217,7 +217,7 @@ test.each([true, false])(
 test.each([
   [true, 2],
   [false, 0],
-])("an attempt with warm-up (%s) sends %i reads first", async (warmsUp, count) => {
+])("a trial with warm-up set to %s sends %i extra reads before its own requests", async (warmsUp, count) => {
   const { effects } = await (await opened()).observe([LIST], { warmsUpWith: warmsUp ? VISIT : undefined });
   expect(effects).toHaveLength(count);
 });

@@ -70,7 +70,7 @@ function namesOf(isValid: (name: string) => boolean) {
   );
 }
 
-test("two routes that check each other's table are raced with the same name", async () => {
+test("the race search finds that two routes, each checking the other's table, both accept the same name", async () => {
   const { causes } = await namesOf(() => true);
   expect(causes).toEqual([expect.stringMatching(/^both-accepted: (?:handles|orgs)/)]);
 });
@@ -82,7 +82,7 @@ test("two routes that share a namespace are reported as not raced if they accept
   });
 });
 
-test("a request is paused after a read that follows its own uncommitted insert", () => {
+test("the race search pauses a transaction both at its insert and at the select that follows it", () => {
   const inTransaction = (kind: string, reads: string[], writes: string[]) => {
     const usual = call("A#1", kind);
     return { ...usual, transaction: "1", request: { ...usual.request, kind, access: { reads, writes } } };

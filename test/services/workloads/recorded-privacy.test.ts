@@ -191,7 +191,7 @@ describe("the request file written from a recording", () => {
   });
 
   test.each([{ email: "customer@example.com" }, { username: "customer" }])(
-    "keeps routes and fields that are named like the account %j",
+    'does not mask the route /customer/orders or the field "customer" for the account %j',
     async (account) => {
       const { requests } = await written(
         entry("POST /signup", { ...account, password: "Made-up-91x" }, {}),
@@ -215,7 +215,7 @@ describe("the request file written from a recording", () => {
     expect(requests).toEqual([{ name: "get-patients", request: "GET /patients" }]);
   });
 
-  test("keeps the recorded values for a repeated sign-up, but not the recorded credentials", async () => {
+  test("keeps a sign-up's invite code for later sign-ups, but not its email or password", async () => {
     const { values } = await written(
       entry("POST /signup", { email: "marta@realmail.test", password: "Made-up-91x", invite: "spring" }, {}),
       entry("POST /patients", {}, {}),

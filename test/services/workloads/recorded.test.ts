@@ -426,7 +426,7 @@ test("a sign-up followed by Basic authentication uses the configured user name, 
   expect(signIn).toMatchObject([{ json: { username: "{{env.CACHE_SIM_USER}}" } }]);
 });
 
-test("without responses, a field named after a resource becomes a lookup, and a GET can be a write", async () => {
+test('importing curl commands takes GET /createShelf for a write, and a "product" field for a reference to a product', async () => {
   const lines = [
     "curl 'http://a/api/createShelf?kind=wood'",
     `curl http://a/product/insert --json '{"pieces":2}'`,

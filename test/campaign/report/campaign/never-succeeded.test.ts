@@ -29,6 +29,6 @@ test("an operation that the policy does not implement gets no warning, even if s
   expect(campaignWarnings([failed, rowOf("touch", "not-supported")])).toEqual([]);
 });
 
-test("a call that one scenario skips still gets a warning if it always fails in another", () => {
+test("an operation that always fails in one scenario gets a warning even if it is unsupported in another", () => {
   expect(campaignWarnings([rowOf("call", "unavailable"), rowOf("call", "not-supported")])).toEqual(WARNED);
 });

@@ -16,7 +16,7 @@ test.each([
   expect(hiddenKindsText(rows)).toBe(text);
 });
 
-test("a passing verdict names the routes whose limits were never reached", () => {
+test("a passing verdict says which routes were never driven to their limit, such as a quota", () => {
   const tally = pairCounts({ ...EMPTY, scenario: "races", untestedLimits: ["POST /a"] }, null, {});
   expect(hiddenKindsText([{ tally } as CampaignRow])).toBe(
     ", but no limit was reached or tested for POST /a",

@@ -40,7 +40,7 @@ test("merged tallies record the lowest seed for each transition, in any merge or
   );
 });
 
-test("merged tallies keep the same sample of transitions over the limit, in any merge order", () => {
+test("merging coverage with too many state transitions keeps the same subset in any merge order", () => {
   const many = Array.from({ length: 12 }, (_, run) =>
     tallyOf(
       run + 1,

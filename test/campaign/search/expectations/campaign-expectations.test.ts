@@ -109,7 +109,7 @@ describe("the expect bounds of a campaign", () => {
     for (const { document } of shards) expect(crossedBounds(document)).toEqual([OF_RUN]);
   });
 
-  test("trigger failuresMax for a per-run bound, but not for an aggregate bound", async () => {
+  test("stop the campaign early under failuresMax if one run exceeds a per-run limit, but not for a limit over all runs", async () => {
     expect((await documentFor([CROSSED], null, 1)).isComplete).toBe(true);
     const stopped = await documentFor([OF_RUN], null, 1);
     expect(stopped.rows[0]?.tally.seedCount).toBe(1);

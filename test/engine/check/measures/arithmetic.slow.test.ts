@@ -111,7 +111,7 @@ describe("latency", () => {
     });
   });
 
-  test("a closed loop follows Little's law", async () => {
+  test("three clients that each take 50 ms per request, including think time, measure 60 requests a second", async () => {
     // Three clients, each with a round trip of 10 ms and a pause of 40 ms.
     const workload = { clients: 3, operations: 100, think: "40ms", mix: { get: 1 } };
     await expectMeasures(planWith("quorum", { measure: true, workload }), { throughput: [3 / 0.05, 1] });
@@ -246,33 +246,36 @@ describe("lost writes", () => {
   test.each([
     ["after", 12_000],
     ["before", 4000],
-  ])("writes that a deposed primary acknowledges %s the takeover are counted", async (_, lostAtMs) => {
-    const base = planWith("async-primary", {
-      measure: true,
-      cluster: { leader: "n1" },
-      phases: { safety: "15s", settle: "12s" },
-    });
-    const key = base.operations[0]?.key ?? "";
-    // n2 takes over at 11 s. The two writes of n1 during the partition are discarded, and a later one hides that.
-    const writes = [
-      ["c1", 2500],
-      ["c2", 11_000],
-      ["c1", lostAtMs],
-      ["c1", lostAtMs + 1000],
-      ["c1", 24_000],
-    ] as const;
-    const operations = writes
-      .toSorted((a, b) => a[1] - b[1])
-      .map(([client, atMs]) => ({
-        id: `w${atMs}`,
-        client,
-        atMs,
-        f: "set",
-        key,
-        input: { value: `${atMs}` },
-      }));
-    await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 2 / 5 });
-  });
+  ])(
+    "include those that a partitioned primary acknowledges %s another node takes over",
+    async (_, lostAtMs) => {
+      const base = planWith("async-primary", {
+        measure: true,
+        cluster: { leader: "n1" },
+        phases: { safety: "15s", settle: "12s" },
+      });
+      const key = base.operations[0]?.key ?? "";
+      // n2 takes over at 11 s. The two writes of n1 during the partition are discarded, and a later one hides that.
+      const writes = [
+        ["c1", 2500],
+        ["c2", 11_000],
+        ["c1", lostAtMs],
+        ["c1", lostAtMs + 1000],
+        ["c1", 24_000],
+      ] as const;
+      const operations = writes
+        .toSorted((a, b) => a[1] - b[1])
+        .map(([client, atMs]) => ({
+          id: `w${atMs}`,
+          client,
+          atMs,
+          f: "set",
+          key,
+          input: { value: `${atMs}` },
+        }));
+      await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 2 / 5 });
+    },
+  );
 
   test("include a write that a new primary's delete discards without having received it", async () => {
     const base = planWith("async-primary", {
@@ -289,7 +292,7 @@ describe("lost writes", () => {
     await expectMeasures(withPartition({ ...base, operations }, 3000, 14_000), { "lost-writes": 1 / 2 });
   });
 
-  test("do not include evictions from a small cache", async () => {
+  test("are measured as zero when values vanish only through eviction from a small cache", async () => {
     const thresholds = { recordsMax: 10, stubsMax: 10 };
     await expectMeasures(planWith("abd", { thresholds, workload: even(10, { mix: { set: 1 } }) }), {
       "lost-writes": 0,
@@ -354,7 +357,7 @@ describe("hits", () => {
     return { ...plan, measuredFromMs: 2000, operations: [...writes, ...reads] };
   }
 
-  test("staleness follows from the replication delay", async () => {
+  test("the measured share and age of stale reads match what the replication delay predicts", async () => {
     const every = (ms: number): number[] => Array.from({ length: 3000 / ms }, (_, i) => 1000 + i * ms);
     // Of the 20 reads after each write, those at 5, 15, ... 145 ms are stale.
     await expectMeasures(writerAndReader(150, every(200)), {
@@ -465,7 +468,7 @@ describe("cost", () => {
   });
 
   test.each([2, 40])(
-    "the idle cost is that of the health checks, at %i operations a second",
+    "background messages and bytes equal those of the health checks, at %i operations a second",
     async (rate) => {
       const codec = createCodec({ frameBytesMax: 1000 });
       // An incarnation is a time in microseconds.
@@ -544,7 +547,7 @@ describe("an origin database behind the cache", () => {
     });
   });
 
-  test("never recovers from the same fault if two retries triple the load", async () => {
+  test("stays overloaded forever after a 2 s outage if clients retry each request twice", async () => {
     const faults = during(3, 5, { kind: "origin-outage", queries: "hang" });
     const plan = originPlan(50, {
       faults,
@@ -554,7 +557,7 @@ describe("an origin database behind the cache", () => {
     expect(neverRecovers(await runChecked(plan))).toBe(true);
   });
 
-  test("that is slowed also stretches the queries that it has begun", async () => {
+  test("that becomes four times slower also slows the queries already in progress", async () => {
     const faults = during(3, 5, { kind: "slow-origin", factor: 4 });
     const origin = { concurrency: 10, serviceTime: "200ms" };
     const requests = await requestsOf(originPlan(10, { origin, faults }));
@@ -643,7 +646,7 @@ describe("an origin database behind the cache", () => {
     await expectMeasures(plan, { availability: 1, "hit-ratio": 0.79, "time-to-recover": 0 });
   });
 
-  test("lowers the hit ratio by the misses that time out", async () => {
+  test("that is too slow to refill a crashed cache leaves the hit ratio at the share of reads before the crash", async () => {
     // The first 28 of 100 reads come before the crash. No later query ends within the timeout, so nothing is stored again.
     const plan = originPlan(10, {
       faults: [crash("n1", 3.75, 4.95)],

@@ -28,7 +28,7 @@ test.each([
   [{ workload: { rate: "900k/s" } }, "lower the rate"],
   [{ workload: { from: "mars" } }, "mars"],
   [{ measure: true, cluster: { leader: "mars" } }, "mars"],
-])("the scenario %j is rejected", (fields, message) => {
+])("the scenario fields %j are rejected for an invalid rate or an unknown location", (fields, message) => {
   expect(checkScenario(scenarioWith(fields), known)).toMatchObject([
     { message: expect.stringContaining(message) },
   ]);
@@ -48,14 +48,17 @@ test.each([
   [{ expect: ["availability > 0"] }, ["budget.forgetting", "already-down"], undefined],
   [{ measure: true, cluster: { leader: "n2" } }, ["already-down"], { forgettingFromMs: 4000 }],
   [{ budget: { enforced: false } }, ["already-down"], { forgettingFromMs: 4000 }],
-])("with %j, the dropped faults are %j, and the plan can be loaded", (fields, reasons, overBudget) => {
-  const dropped: string[] = [];
-  const plan = planWith("abd", { faults, ...fields }, ({ reason }) => void dropped.push(reason));
-  expect([dropped, plan.overBudget]).toEqual([reasons, overBudget]);
-  expect(checkPlan(planSchema.parse(plan), known)).toEqual([]);
-});
+])(
+  "a scenario with %j gives a valid plan that omits faults only for the reasons %j",
+  (fields, reasons, overBudget) => {
+    const dropped: string[] = [];
+    const plan = planWith("abd", { faults, ...fields }, ({ reason }) => void dropped.push(reason));
+    expect([dropped, plan.overBudget]).toEqual([reasons, overBudget]);
+    expect(checkPlan(planSchema.parse(plan), known)).toEqual([]);
+  },
+);
 
-test("faults beyond the budget excuse neither an earlier violation nor a value that nobody wrote", () => {
+test("exceeding the fault budget excuses a later lost value, but not an earlier one or a read of a value never written", () => {
   const endings = (name: string, read: string): unknown[] => {
     const made = record(history("c1 set a 0..10", read));
     const plan = { ...made.plan, overBudget: { forgettingFromMs: 100 } };

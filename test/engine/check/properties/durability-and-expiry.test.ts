@@ -27,7 +27,7 @@ function countViolations(invariant: Invariant, histories: typeof wild): number {
   return count;
 }
 
-test("the counterexample of a lost acknowledged write is a violation on its own", () => {
+test("the operations cited for a lost acknowledged write still show the loss when checked alone", () => {
   expect(countViolations(acknowledgedWritesSurvive, wild)).toBeGreaterThan(100);
 });
 

@@ -126,7 +126,7 @@ test("7,000 appends that are never read are accepted as valid", async () => {
   expect((await judge([...lines, "b r y nil"])).verdict).toBe("valid");
 });
 
-test("1,100 unread appends on a real-time cycle leave no isolation level unknown", async () => {
+test("every isolation level gets a verdict for a history with 1,100 appends that nobody reads", async () => {
   const lines = Array.from({ length: 1100 }, (_, index) => `a append x ${index}`);
   // All of them are on a cycle, but only in the order of time.
   const { levels, anomalies } = await judge(["b r y [1]", ...lines, "c append y 1"]);

@@ -89,7 +89,7 @@ test("transactions without invocation events are checked, with a note", async ()
   });
 });
 
-test("notes name the fields that are not read, and say that --expect is not for single objects", async () => {
+test("check notes that it ignored an unknown field, and that --expect has no effect on a register history", async () => {
   const check = async (text: string, options?: CheckRecordingOptions) =>
     checkRecording([new TextEncoder().encode(text)], "h", options ?? {});
   const calls = lines(
@@ -131,7 +131,7 @@ test("transactions need --order only if line order and timestamps give different
   });
 });
 
-test("a note says that the key of a transaction's event is not read", async () => {
+test("a :key field on a transaction event is ignored, with a note that says so", async () => {
   const text = lines(
     (process, type, value) =>
       `{:process ${process}, :type :${type}, :f :txn, :value ${value}, :key ${process}}`,

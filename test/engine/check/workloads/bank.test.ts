@@ -58,7 +58,7 @@ test.each([
   expect(await judge(begun + read(...wrong))).toMatchObject({ verdict: "violation" });
 });
 
-test("balances may be a list, and banks may have keys in their values", async () => {
+test("the bank checker reads balances given as a list, and several banks given as [key value] pairs", async () => {
   const listed = (last: string) => sequence("read -> [6 4]", transfer(1), `read -> ${last}`);
   expect(await judge(listed("[5 5]"))).toMatchObject({ verdict: "valid" });
   expect(await judge(listed("[6 4]"))).toMatchObject({ verdict: "violation" });

@@ -51,7 +51,7 @@ test.each<[string, Extra, boolean]>([
   ["late work", ({ after: later, read }) => later(3000, () => read("tags")), false],
   ["state in memory", ({ memory }) => void memory.set("last", "note"), false],
 ])(
-  "re-checking an edited handler decides whether the cached survey is still valid: %s",
+  "cached probing results for a route are reused after an edit only if just its response body changed: %s",
   async (_, extra, isSame) => {
     expect((await after(extra)).isSame).toBe(isSame);
   },
