@@ -208,8 +208,8 @@ describe("validating machine faults in a plan", () => {
       "faults[0].endMs: expected at most 1000 crashes: shorten the fault, or lengthen `down` and `up`",
     ],
     [
-      { kind: "rolling-restart", machines: ["n1", "n2", "n3"], downMs: 101 },
-      "faults[0].downMs: expected at most 100, a machine's share",
+      { kind: "rolling-restart", machines: ["n1", "n2", "n3"], downMs: 301 },
+      "faults[0].downMs: expected at most 300, the length of the fault",
     ],
     [
       { kind: "rolling-restart", machines: ["n1", "n2", "n1"], downMs: 10 },

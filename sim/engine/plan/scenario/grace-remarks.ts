@@ -15,7 +15,7 @@ interface GracefulRestart extends FaultSpec {
 export function graceRemarks({ name, faults, cluster, budget, worlds }: Scenario): string[] {
   // With `worlds: small`, each seed draws its own machines and fault budget, so it is not known in advance which faults are
   // dropped.
-  if (worlds === "small") return [];
+  if (worlds === "small" || budget.mayBeExceeded === true) return [];
   const { forgetting, catchUpMs } = budget;
   return faults.flatMap((spec, index) => {
     if (!isForgetfulWithGrace(spec)) return [];

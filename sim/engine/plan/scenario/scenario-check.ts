@@ -331,6 +331,7 @@ function checkFault(scenario: Scenario, spec: FaultSpec, index: number): Content
     machines: cluster.machines,
     places,
     catchUpMs,
+    mayExceedBudget: budget.mayBeExceeded,
     clockSkewMs,
     clockDriftPpm: promisedDriftPpm(scenario),
   };

@@ -45,6 +45,8 @@ export interface Setting {
   readonly places: Places;
   /** How long a restarted machine needs to catch up. */
   readonly catchUpMs: number;
+  /** True if faults beyond the budget are injected too. */
+  readonly mayExceedBudget?: boolean | undefined;
   /** The maximum difference between any two wall clocks. */
   readonly clockSkewMs: number;
   /** The maximum clock drift in parts per million, if the scenario limits it. */

@@ -22,7 +22,7 @@ const fields = {
   machines: z.array(machineName).min(1).max(1000),
   /**
    * How long each machine stays down. The fault's duration is split equally among the machines, and each goes down at the start
-   * of its part.
+   * of its part. If a part is shorter than this, the outages overlap, and the last one ends with the fault.
    */
   downMs: positiveMillis,
   /**
@@ -38,7 +38,11 @@ const fields = {
 type RollingRestart = FaultWindow & ValuesOf<typeof fields>;
 
 function outagesOf({ machines, startMs, endMs, downMs, graceMs = 0 }: RollingRestart): Outage[] {
-  const shareMs = (endMs - startMs) / machines.length;
+  const lengthMs = endMs - startMs;
+  const isOverlapping = machines.length * downMs > lengthMs;
+  const shareMs = isOverlapping
+    ? (lengthMs - downMs) / Math.max(1, machines.length - 1)
+    : lengthMs / machines.length;
   return machines.map((machine, place) => {
     const crashMs = wholeMicros(startMs + place * shareMs);
     return { machine, startMs: crashMs, endMs: Math.min(wholeMicros(crashMs + graceMs + downMs), endMs) };
@@ -74,9 +78,10 @@ export const rollingRestart = defineFault({
   impairsNetwork: false,
   isTimed: true,
   usualShare: { min: 1, max: 1 },
-  checkSpec({ down, lasts, disk, among }, { places, catchUpMs }) {
+  checkSpec({ down, lasts, disk, among }, { places, catchUpMs, mayExceedBudget }) {
     const machines = machinesAt(places, among);
     if (down.min === 0) return [{ field: "down", message: "expected more than 0ms" }];
+    if (mayExceedBudget === true && lasts.min >= down.max) return [];
     // A machine that kept its disk needs no time to catch up.
     const restMs = disk === "kept" ? 0 : catchUpMs;
     const needMs = machines.length * (down.max + restMs);
@@ -87,10 +92,9 @@ export const rollingRestart = defineFault({
       (disk === "kept" ? "" : ` and has ${durationText(catchUpMs)} to catch up`);
     return [{ field: "lasts", message }];
   },
-  checkFault({ machines, startMs, endMs, downMs }) {
-    if (machines.length * downMs <= endMs - startMs) return [];
-    const message = `expected at most ${(endMs - startMs) / machines.length}, a machine's share`;
-    return [{ field: "downMs", message }];
+  checkFault({ startMs, endMs, downMs }) {
+    if (downMs <= wholeMicros(endMs - startMs)) return [];
+    return [{ field: "downMs", message: `expected at most ${endMs - startMs}, the length of the fault` }];
   },
   draw: (spec, { targets, draw, releases }) => ({
     machines: draw.shuffle("order", targets),
