@@ -44,10 +44,11 @@ function crashes(fault: FaultSpec): boolean {
 function unsupportedIn(fault: FaultSpec, { cluster }: Scenario, policy: Declarations): string | null {
   const { diskLoss = true, clockFaults = true } = policy.supports ?? {};
   if (!clockFaults && kindOfFault(fault).clockFault !== undefined) return "supports.clockFaults is false";
+  // If the policy needs a journal, `withRequiredJournal` gives it one, and makes the crashes of an in-memory scenario keep it.
+  const losesMemory = crashes(fault) && policy.durability?.includes("memory") !== false;
   const losesData =
-    dataLossOf(fault) !== null ||
     kindOfFault(fault).needsDiscovery === true ||
-    (cluster.durability !== "journal" && crashes(fault));
+    (cluster.durability === "journal" ? dataLossOf(fault) !== null : losesMemory);
   return !diskLoss && losesData ? "supports.diskLoss is false" : null;
 }
 
@@ -112,12 +113,6 @@ export function skipReason(given: Scenario, policy: Declarations): string | null
     return "supports.membershipChanges is false";
   if (cluster.durability === "journal" && !hasJournal(policy) && faults.some(crashes))
     return 'durability lacks "journal"';
-  if (
-    cluster.durability === "memory" &&
-    policy.durability?.includes("memory") === false &&
-    faults.some(crashes)
-  )
-    return 'durability lacks "memory"';
   return (
     faults.map((fault) => unsupportedIn(fault, scenario, policy)).find((reason) => reason !== null) ?? null
   );

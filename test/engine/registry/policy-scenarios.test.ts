@@ -1,5 +1,12 @@
 import { expect, test } from "vitest";
-import { scenarioForPolicy, skipReason } from "../../../sim/engine/registry/policy-scenarios.ts";
+import { drawPlan } from "../../../sim/cli/entries/index.ts";
+import type { Plan } from "../../../sim/engine/contract/plan.ts";
+import { dataLossOf } from "../../../sim/engine/plan/draw/draw-plan-data-loss.ts";
+import {
+  scenarioForPolicy,
+  skipReason,
+  withRequiredJournal,
+} from "../../../sim/engine/registry/policy-scenarios.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
 const shipped = (name: string) => ({ ...loadedScenario(name), isShipped: true });
@@ -33,8 +40,14 @@ test("the 660-hour scenario over-days scales retryMs so that the timer fires 5,0
   expect(scenarioForPolicy(shipped("over-days"), {}).timing).toMatchObject({ retryMs: 475_200 });
 });
 
-test("a policy that needs a journal skips only the scenarios in which nodes without one crash", () => {
-  const policy = { durability: ["journal"] } as const;
-  expect(skipReason(shipped("partition-heal"), policy)).toBeNull();
-  expect(skipReason(shipped("crash-restart"), policy)).toBe('durability lacks "memory"');
+test.each([
+  ["crash-restart", true],
+  ["crash-restart", false],
+  ["rolling-restart", false],
+])("a policy that needs a journal runs %s with one, if supports.diskLoss is %s", (name, diskLoss) => {
+  const policy = { durability: ["journal"], supports: { diskLoss } } as const;
+  expect(skipReason(shipped(name), policy)).toBeNull();
+  const { cluster, faults } = withRequiredJournal(drawPlan(name, { policy: "abd", seed: 1 }) as Plan, policy);
+  expect(cluster.durability).toBe("journal");
+  expect(new Set(faults.map(dataLossOf))).toEqual(new Set([diskLoss ? "disk-loss" : null]));
 });
