@@ -122,7 +122,7 @@ const raftSchedules = {
   async "keeps-match-index"(sim, lose) {
     const [first, other] = byRole(sim);
     sim.partition([first]);
-    await Promise.all([..."abcde"].map((key) => write(sim, first, key)));
+    await Promise.all(["a", "b", "c", "d", "e"].map((key) => write(sim, first, key)));
     await read(sim, other);
     sim.heal();
     await sim.sleep(1000);
