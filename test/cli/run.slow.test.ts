@@ -18,7 +18,7 @@ describe("a campaign", () => {
     expect(lines[tableAt - 1]).toMatch(/^ {2}npx cache-sim replay /);
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
     expect(header).toMatch(/scenario +policy +seeds +virtual +operations +events\/s +verdict +violations/);
-    expect(naive).toMatch(/^partition-heal +naive +4 +1 m 12 s +500 +[\d,]+ +expected +\S+ \d+/);
+    expect(naive).toMatch(/^partition-heal +naive +4 +1 m 12 s +500 +[\d,]+ +expected +\S+ in \d+/);
     const clean = rest.flatMap((line) => /^partition-heal +(\S+) .* clean$/.exec(line)?.[1] ?? []);
     expect(clean).toEqual(["abd", "paxos", "multi-paxos"]);
     expect(stdout).toMatch(
@@ -81,7 +81,7 @@ describe("a campaign", () => {
     ];
     const { code, stdout } = await cli(args, { cwd });
     expect(code).toBe(1);
-    expect(stdout).toMatch(/FAILED +.*!/);
+    expect(stdout).toMatch(/FAILED +.* failed in /);
     expect(stdout).toMatch(/UNEXPECTED problem/);
     expect(readdirSync(join(cwd, "my", "plans")).length).toBeGreaterThan(0);
     expect(readdirSync(cwd)).toEqual(["my", "scenarios"]);

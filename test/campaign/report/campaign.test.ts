@@ -55,8 +55,8 @@ describe("the campaign results table", () => {
     for (const said of ["partition-heal", "naive", "200", "1 h 40 m", "24,000", "250,000"]) {
       expect(text).toContain(said);
     }
-    expect(text).toContain("linearizable 180, replicas-converge 2");
-    expect(text).toContain("linearizable 1!");
+    expect(text).toContain("linearizable in 180 seeds, replicas-converge in 2 seeds");
+    expect(text).toContain("linearizable failed in 1 seed");
     expect(text.match(/expected|clean|FAILED/g)).toEqual(["expected", "clean", "FAILED"]);
   });
 

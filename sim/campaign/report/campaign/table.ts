@@ -175,17 +175,20 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   return texts.flatMap((text) => indented(wrap(text, width - INDENT.length), INDENT).map(style.notable));
 }
 
-/** Formats a row's findings, as in "linearizable 180, replicas-converge 3!", where "!" marks an unexpected one. */
+/** Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". Only unexpected ones have "failed". */
 function findingLines(findings: ShownFindings, width: number, { style }: Page): string[] {
   const items = findings.map(
-    ({ name, seedCount, isExpected }) => `${visible(name)} ${count(seedCount)}${isExpected ? "" : "!"}`,
+    ({ name, seedCount, isExpected }) =>
+      `${visible(name)} ${isExpected ? "in" : "failed in"} ${counted(seedCount, "seed")}`,
   );
-  return wrapList(items, width).map((line) => line.replaceAll(/\S+ [\d,]+!/g, style.bad));
+  return wrapList(items, width)
+    .flatMap((line) => wrap(line, width))
+    .map((line) => line.replaceAll(/\bfailed\b/g, style.bad));
 }
 
 export function campaignLegend(isPartial: boolean, { width, style }: Page, hasFigures = true): string[] {
   const entries = [
-    ["violations", "invariant, and in how many seeds it was broken; ! marks what must never happen"],
+    ["violations", 'checks that were violated; one that must always hold is marked "failed"'],
     ...(hasFigures
       ? [["virtual", "time that was simulated; events/s: simulated events per second of one worker"]]
       : []),

@@ -92,7 +92,7 @@ test("a terminal report sums many scenarios per policy, unless --full is given",
     { ...idle, tally: { ...idle.tally, untested: [skipped] } },
   ];
   const text = report(rows);
-  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +acknowledged-writes-survive 32$/m);
+  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +acknowledged-writes-survive in 32 seeds$/m);
   expect(text).toMatch(
     /^9 scenarios +abd +180 .* clean\n--full has all 17 rows, of which 1 tested nothing$/m,
   );
