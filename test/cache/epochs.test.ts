@@ -8,7 +8,7 @@ const replicas = fc.integer({ min: 1, max: 9 });
 const epoch = fc.integer({ min: 0, max: 2 ** 20 });
 
 describe("epochs", () => {
-  test("nextEpoch returns the lowest higher epoch that belongs to the replica", () => {
+  test("nextEpoch returns the next number that is congruent to the replica's rank, modulo the replica count", () => {
     fc.assert(
       fc.property(replicas, fc.nat(), epoch, (count, place, above) => {
         const rank = place % count;

@@ -10,7 +10,7 @@ const announced = (epoch: number, ...names: string[]) => ({
   founders: [],
 });
 
-test("a node counts itself as a founder only of the first configuration that it has accepted", () => {
+test("a node treats a member list as the one it helped found only if it accepted that very list as the first one", () => {
   const founding = createFounding(self, 2);
   expect(founding.foundersOf(announced(1, "n1", "n2"))).toEqual([]);
 

@@ -14,7 +14,7 @@ function createKnown(members: Set<string>) {
 /** The wire gives the same list again while nothing in it changes. */
 const REPORTED = [{ node: "n2", incarnation: 5 }];
 
-test("a forgotten node's incarnation is learned again when the same report arrives again", () => {
+test("a node's incarnation number that was forgotten is learned again from a repeat of the same message", () => {
   const incarnations = createKnown(new Set(["n1", "n2"]));
   incarnations.learnAll(REPORTED);
   incarnations.forget("n2");

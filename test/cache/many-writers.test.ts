@@ -68,7 +68,7 @@ describe.each([
     expect(await repeatAfterOthers({ hasLeft: false, isFailover })).toEqual({ answer: 1000, count: 1017 });
   });
 
-  test("is indeterminate but applied once if its node left meanwhile, and the node can write again", async () => {
+  test("is applied once but reported as indeterminate if its node was removed meanwhile", async () => {
     const { answer, count } = await repeatAfterOthers({ hasLeft: true, isFailover });
     expect(count).toBe(1017);
     expect(answer).toBeInstanceOf(IndeterminateError);

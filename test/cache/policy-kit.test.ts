@@ -123,7 +123,7 @@ test.each([
   ["gives up", 0, () => {}],
   ["has lost its timer", 1, (timers: unknown) => (timers as NodeTimers).stop()],
 ])(
-  "a state transfer from an unresponsive peer that %s leaves %i stalled transfers",
+  "copying data from an unresponsive peer is counted as stalled only if it never gives up: one that %s counts %i",
   async (_, expected, plant) => {
     const counts: (() => number)[] = [];
     const holds = (what: string, count: () => number) =>
@@ -138,7 +138,7 @@ test.each([
   },
 );
 
-test("a node's immediate answerLater response to itself arrives without a retry", async () => {
+test("a policy that replies to its own node at once through answerLater is asked only once", async () => {
   let asked = 0;
   const create = (kit: PolicyKit): PolicyNode => ({
     ...abd.create(kit),

@@ -40,7 +40,7 @@ describe("the fault budget", () => {
       (sim) => sim.crash("n3"),
       { durability: "journal", policy: { ...paxos, durability: ["memory"] } },
     ],
-  ])("when %s, another crash exceeds it: %s", async (_, isExceeded, before, options) => {
+  ])("when %s, whether one more crash exceeds it is %s", async (_, isExceeded, before, options) => {
     const unchecked: string[] = [];
     await simulate(
       { ...ONCE, spares: 1, ...options, onUnchecked: (text) => unchecked.push(text) },

@@ -51,7 +51,7 @@ describe("a new node in a cluster with atomic transactions", () => {
     expect(await done(defined(fourth.cache).get("k"))).toBe("v");
   });
 
-  test("waits for a member that only the others reach, then grows the cluster with a warning", async () => {
+  test("joins only once it can reach every member, and then warns that transactions are no longer atomic", async () => {
     const { machines, start, ready, first, third } = await threeNodes();
     machines.internet.cut(third.address, addressOf(4));
     const fourth = start(4);
@@ -105,7 +105,7 @@ describe("a new node in a cluster with atomic transactions", () => {
   );
 });
 
-test("under paxos, a crashed member keeps its place when a node joins", async () => {
+test("under paxos, a joining node is added beside a crashed member instead of replacing it", async () => {
   const { start, ready, first, third } = await threeNodes("paxos");
   third.kill();
   expect(namesOf(await ready(start(4)))).toBe("n1,n2,n3,n4");

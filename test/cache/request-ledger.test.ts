@@ -25,7 +25,7 @@ describe("the request deduplication ledger", () => {
     );
   });
 
-  test("reports a request below the sender's oldest open request as over", () => {
+  test("treats a late duplicate as finished once its sender has moved on to later requests", () => {
     const ledger = createRequestLedger<object>();
     expect(ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 })).toBe("fresh");
     ledger.note("n1", 1, 1, {});

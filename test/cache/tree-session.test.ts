@@ -116,7 +116,7 @@ test("Merkle tree repair fetches 5000 long keys in one round, over many pages", 
   expect(first).toEqual(second);
 });
 
-test("Merkle tree repair continues past a full page whose keys have all arrived by other means", async () => {
+test("Merkle tree repair goes on to the next page of keys even if ordinary writes already delivered the whole first page", async () => {
   const firstPage: string[] = [];
   const { caches, pass, release, keys, setAlone } = createPair({
     // The keys of a single range fill a page, so the response omits all other ranges.

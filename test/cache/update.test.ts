@@ -84,7 +84,7 @@ describe("update", () => {
     expect(await settled(cache.get("new"))).toBeUndefined();
   });
 
-  test("writes to the audit log, and is rejected under abd", async () => {
+  test("logs a started and a completed audit entry, and throws NotSupportedError under abd", async () => {
     const cache = start();
     await settled(cache.update("k", () => 1));
     expect(cache.getAuditLog({ type: "cache.update" }).map(({ type }) => type)).toEqual([

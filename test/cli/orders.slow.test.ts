@@ -44,16 +44,19 @@ test.each(
   expect([...row.broken.values()].filter(({ reason }) => reason === null)).toEqual([]);
 });
 
-test.runIf(isFull)("orders runs the rows given by --row, and more interleavings with --exact", async () => {
-  const args = ["orders", "--row", " set ;n1 crashes", "--row", "set", "--reports", emptyFolder()];
-  const [merged, exact] = await Promise.all([cli(args), cli([...args, "--exact"])]);
-  expect(merged.code).toBe(0);
-  expect(merged.stdout).toMatch(/^set; n1 crashes +4 {2}all$/m);
-  expect(merged.stdout).toContain("All orders of all 2 rows have run: 5 orders");
-  expect(exact.stdout).toMatch(/^set +24 {2}all$/m);
-});
+test.runIf(isFull)(
+  "cache-sim orders explores the cases selected by --row, and more interleavings with --exact",
+  async () => {
+    const args = ["orders", "--row", " set ;n1 crashes", "--row", "set", "--reports", emptyFolder()];
+    const [merged, exact] = await Promise.all([cli(args), cli([...args, "--exact"])]);
+    expect(merged.code).toBe(0);
+    expect(merged.stdout).toMatch(/^set; n1 crashes +4 {2}all$/m);
+    expect(merged.stdout).toContain("All orders of all 2 rows have run: 5 orders");
+    expect(exact.stdout).toMatch(/^set +24 {2}all$/m);
+  },
+);
 
-test("orders marks an unfinished row as partial and names the limits that applied", async () => {
+test("cache-sim orders marks a case as partly explored when time runs out, and names the limits that applied", async () => {
   const args = ["orders", "--row", "set, set, set, set", "--at-once", "3", "--time-budget", "1s"];
   const { code, stdout } = await cli([...args, "--reports", emptyFolder()]);
   expect(code).toBe(0);

@@ -12,7 +12,7 @@ async function selected(policy: string, words: string[], flags = {}) {
   return (await regressionsFor(jobs, flags, words, cwd)).map(({ plan }) => plan.scenario);
 }
 
-test("a campaign of the cache that selects no scenario replays all its regressions", async () => {
+test('a campaign that names no scenario, or "*", replays every saved regression plan of the cache', async () => {
   expect(await selected("abd", [])).toHaveLength(allCount);
   expect(await selected("abd", ["*"])).toHaveLength(allCount);
 });

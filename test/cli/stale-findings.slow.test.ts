@@ -19,7 +19,7 @@ async function failingProject() {
   return { ...project, findings, edit, finding: `reports/findings/${findings()[0]}` };
 }
 
-test("a finding of another scenario with the same id does not replace the first one", async () => {
+test("two scenarios' findings with the same id are saved as two plan files, and verify checks both", async () => {
   const { step, run, pathOf, findings, edit } = await failingProject();
   const id = String(findings()[0]).replace(".plan.json", "");
   const scenarios = (): string[] =>

@@ -53,6 +53,9 @@ test.each([
   [{ seedCount: 1 }, false],
   [{ seedCount: 3, races: { pairs: 0, unchanged: 3 } }, true],
   [{ seedCount: 3, faults: { pairs: 1, unchanged: 2 } }, false],
-])("for a campaign stopped by its time budget with the tally %j, isOutOfTime is %s", (tally, expected) => {
-  expect(isOutOfTime({ stoppedBy: "time", rows: [{ tally } as unknown as CampaignRow] })).toBe(expected);
-});
+])(
+  "a campaign counts as out of time only if it tested nothing new: the tally %j gives %s",
+  (tally, expected) => {
+    expect(isOutOfTime({ stoppedBy: "time", rows: [{ tally } as unknown as CampaignRow] })).toBe(expected);
+  },
+);

@@ -21,7 +21,7 @@ test.each(
 });
 
 test.runIf(isFull)(
-  "a write waits for an abandoned transaction until the first check after its limit",
+  "a write blocked by an abandoned MongoDB transaction succeeds once MongoDB's periodic check aborts that transaction",
   async () => {
     const [ending, seconds] = (await outputOf(FILE, { f: "blockedWrite", seconds: 40 })) as [string, number];
     expect(ending).toBe("ok");

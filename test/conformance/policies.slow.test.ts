@@ -224,7 +224,7 @@ describe("message count per operation with N = 3 replicas", () => {
     },
   );
 
-  test("naive: 2N for a set, 0 for a local get, and 2 for each peer that a get queries", async () => {
+  test("naive sends 2N messages for a set, none for a local get, and 2 for each peer that a get asks", async () => {
     const { caches, count } = await calmCluster(byName("naive"));
     expect(await count(async () => caches.get("n1")?.set("k", 1))).toBe(6);
     expect(await count(async () => caches.get("n1")?.get("k"))).toBe(0);

@@ -31,7 +31,7 @@ describe("the name of a fuzzer", () => {
     expect(JSON.stringify(violations)).toContain("nobody leads (edge check takeovers)");
   });
 
-  test("may be omitted, and the operation then draws from the same list as earlier releases", async () => {
+  test("may be omitted, and a fuzzer is then picked from the same default list as in earlier releases", async () => {
     expect(createHash("sha256").update(DEFAULT_EDGES.join()).digest("hex")).toMatch(/^cf21f7091014262f/);
     vi.spyOn(NAMED_FUZZERS, "late-giver").mockReturnValue("too late");
     expect(await runNamedFuzzer((count) => count - 1)).toBe("too late (edge check late-giver)");
@@ -71,7 +71,7 @@ describe("the bundle entry of the fuzzers", () => {
   /** The test cluster has this text, in whichever file the bundler has put it. */
   const hasFuzzers = (code: string): boolean => code.includes("in a small cluster with");
 
-  test("is not loaded by a run without the fuzzing operations edge, own or model", async () => {
+  test("is not loaded by a run that uses no fuzzer", async () => {
     expect(hasFuzzers(await loadedFor("lock"))).toBe(false);
   });
 

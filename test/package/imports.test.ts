@@ -132,7 +132,7 @@ const files = ["packages", "src", "sim", "scenarios", "test/fuzz"]
 const imports: Graph = new Map(files.map((file) => [file, importsOf(file)]));
 
 describe("the import structure", () => {
-  test("covers more than 30 source files", () => {
+  test("is checked on more than 30 source files, so the other import tests are not vacuous", () => {
     expect(files.length).toBeGreaterThan(30);
   });
 

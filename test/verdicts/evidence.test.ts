@@ -275,12 +275,12 @@ describe("replicas-converge under a policy with its own storage", () => {
     ["the value", (value: string) => value],
     ["a record with local fields", (value: string, node: string) => ({ value, node })],
     ["a description", (value: string) => `holds ${value}`],
-  ])("compares copies that are %s", async (_, show) => {
+  ])("detects differing replicas when the policy's copyOf returns %s", async (_, show) => {
     await expect(write(ownStorage(false, show))).rejects.toThrow('The copies of "k" differ');
     await expect(write(ownStorage(true, show))).resolves.toBeUndefined();
   });
 
-  test("is untested without copyOf, even if the scenario does not request it", async () => {
+  test("is reported as impossible to check if the policy has no copyOf method", async () => {
     const registry = { systems: [createCacheSystem([ownStorage(true)])], invariants };
     const scenario = {
       name: "quiet",

@@ -181,7 +181,7 @@ describe("advancing a controlled clock", () => {
 });
 
 describe("tick", () => {
-  it("fires what is still due now after an emit hook threw", () => {
+  it("fires the remaining due timer on the next call, if an emit hook threw during the previous one", () => {
     let throwsLeft = 1;
     const clock = createControlledClock({
       emit(event) {

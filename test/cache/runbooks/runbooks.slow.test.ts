@@ -89,7 +89,7 @@ describe("a recovery from one surviving node", () => {
       await requireAllValues(site, "recover");
     }));
 
-  test("reports the running import instead of outdated advice once the operator has acted", () =>
+  test("says that the node is importing values, not what to fix, once the operator has fixed the problem", () =>
     simulate(async (site, operator) => {
       let problem: string | null = null;
       site.onStep = (step) => {

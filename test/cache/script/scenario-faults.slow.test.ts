@@ -45,7 +45,7 @@ async function observe(options: SimulateOptions, script = writeEverywhere) {
   return { runs, warnings, faults: runs.flatMap(({ plan }) => plan.faults) };
 }
 
-test("crashes occur during a short script, with two seconds between a restart and the next crash", async () => {
+test("a short script still meets the scenario's crashes, each at least 2 s after another machine's restart", async () => {
   const { runs, warnings } = await observe({ scenario: "crash-restart" });
   expect(warnings).toEqual([]);
   expect(

@@ -118,15 +118,18 @@ describe("the sequential specification of a key", () => {
     ]);
   });
 
-  test.each([set("2"), DELETE, DELETE_TAG])("a load does not undo a $type", (change) => {
-    const withChangeAt = (ms: number) =>
-      runOf([
-        [load("1", { tags: ["t"] }), 5, 20],
-        [change, ms, ms + 1],
-        [read("1"), 30, 31],
-      ]);
-    expect([10, 40].map((ms) => verdictOf(withChangeAt(ms)))).toEqual(["illegal", "legal"]);
-  });
+  test.each([set("2"), DELETE, DELETE_TAG])(
+    "rejects reading a loaded value after a $type that happened during the load",
+    (change) => {
+      const withChangeAt = (ms: number) =>
+        runOf([
+          [load("1", { tags: ["t"] }), 5, 20],
+          [change, ms, ms + 1],
+          [read("1"), 30, 31],
+        ]);
+      expect([10, 40].map((ms) => verdictOf(withChangeAt(ms)))).toEqual(["illegal", "legal"]);
+    },
+  );
 
   test("an eviction permits a miss only until the next write, and never a stale hit", () => {
     const verdicts = (found: string | null) =>

@@ -102,7 +102,7 @@ describe("the fault sweep over a script's calls", () => {
     ]);
   });
 
-  test("warns about an outcome that the scenario has no fault for, but does not pass it to onUnchecked", async () => {
+  test("prints a warning, without calling onUnchecked, if the scenario has no fault that can delay a call", async () => {
     const options = { ...QUICK, scenario: "crash-restart" };
     const script = (sim: Sim) =>
       sim
@@ -190,7 +190,7 @@ describe("the fault sweep over a script's calls", () => {
     [0, ['delete("k") on n1', 'delete("k") on n1', 'delete("k") on n1']],
     [2500, []],
   ])(
-    "counts a write that a timer makes after sim.calm() as untried (calm after %d ms)",
+    "lists faults in a timer's write as untried only if the write comes after sim.calm() (called after %d ms)",
     async (ms, expected) => {
       const options = { ...QUICK, scenario: scenarioWith(CRASH), timerLateMsMax: 0 };
       const { untried } = await simulate(options, async (sim) => {

@@ -500,12 +500,15 @@ test.each([
   { name: "multi-paxos", options: {}, says: "atomic" },
   { name: "paxos", options: { policy: "paxos" }, says: "split" },
   { name: "more nodes than replicas", options: { nodes: 4 }, says: "split" },
-])("INFO says whether transactions are split: $name", async ({ options, says }) => {
-  const client = await (await start(options)).connect(2);
-  // This client takes each line for a reply.
-  const lines = await cluster.await(client("INFO cluster", ...Array<string>(7).fill("PING")));
-  expect(lines).toContain(`cache_transactions:${says}`);
-});
+])(
+  "INFO reports cache_transactions as atomic only under multi-paxos with every node a replica: $name",
+  async ({ options, says }) => {
+    const client = await (await start(options)).connect(2);
+    // This client takes each line for a reply.
+    const lines = await cluster.await(client("INFO cluster", ...Array<string>(7).fill("PING")));
+    expect(lines).toContain(`cache_transactions:${says}`);
+  },
+);
 
 test("with pipelineOrder serial, each command has its own round trip", async () => {
   const { connect, take } = await start({ pipelineOrder: "serial" });
@@ -561,7 +564,7 @@ test("a membership change waits until the pending transaction entry is finished"
   ]);
 });
 
-test("a replica that has voted to add a member accepts no new transaction entry", async () => {
+test("a pipeline that arrives while adding a member is being voted on succeeds, but not as one replicated batch", async () => {
   const { connect, faults, take } = await start({ nodes: 4, members: ["n1", "n2", "n3"] });
   const client = await connect(1);
   // The entry arrives between the votes and the decision.

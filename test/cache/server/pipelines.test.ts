@@ -202,7 +202,7 @@ describe("pipelined commands on the same key", () => {
     expect(updates).toHaveBeenCalledTimes(3);
   });
 
-  test("get the replies of the attempt that committed, even if it was not the last attempt", async () => {
+  test("get the results of the update attempt that was committed, even if the callback ran again afterwards", async () => {
     const [client] = await start();
     vi.spyOn(cache, "updateEntry").mockImplementation(async (_key, change) => {
       const { result } = change(undefined);

@@ -2,7 +2,7 @@ import { createControlledClock, ms } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { createRates } from "../../../src/server/rates.ts";
 
-test("a command rate covers the time since the last sample, and an immediate second call repeats it", () => {
+test("100 commands in 2 s give a rate of 50, also when asked again at once, and 0 after an idle second", () => {
   const clock = createControlledClock();
   const totals = { commands: 0, readBytes: 0, writtenBytes: 0 };
   const rates = createRates(clock, totals);

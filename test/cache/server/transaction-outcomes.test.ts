@@ -81,7 +81,7 @@ describe.each([
   ["paxos", "INCR n; EVAL return(1) 1 n", "SET a 1; EVAL return(1) 1 a"],
   ["multi-paxos", "INCR n; INCR m; DBSIZE", "SET a 1; DBSIZE; SET b 1"],
 ])("under %s, where the transaction %j is atomic and %j must be split", (policy, atomic, split) => {
-  test("the server warns only about the first split transaction", async () => {
+  test("the server warns once, at the first transaction that it cannot run atomically", async () => {
     const warnings: string[] = [];
     const client = await connectRaw(await start({ policy, onWarning: (text) => warnings.push(text) }));
     await ask(client, `MULTI; ${atomic}; EXEC`);

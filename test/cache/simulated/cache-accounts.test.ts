@@ -60,7 +60,7 @@ test("the simulator compares a node's \"unavailable\" counter with its clients' 
   expect(gaugesOf(cache, cachePlan())).toContainEqual({ name: "unexpected failures", level: 1, max: 0 });
 });
 
-test("a disk failure is flagged under a full-disk fault, but not under a sync-failure fault", () => {
+test("the simulator expects a node to count a disk failure after a failed sync, but not after a full disk", () => {
   const cache = { getUsage: () => [], getStats: () => ({ disk: { failures: 1 } }) } as unknown as Cache;
   const isRight = (kind: "full-disk" | "sync-failure"): boolean => {
     const faults = [{ kind, machine: "n1", startMs: 1, endMs: 2, share: 1 }] as unknown as Plan["faults"];
@@ -80,7 +80,7 @@ test("a node that has not caught up by the end of the run is flagged", () => {
   expect([leftBehind(true), leftBehind(false)]).toEqual([false, true]);
 });
 
-test("a checksum error is flagged unless the network corrupts frames", () => {
+test("the simulator flags a node that counts a checksum error although the network corrupts no frames", () => {
   const stats = { rejectedFrames: { checksum: 1 } };
   const cache = { getUsage: () => [], getStats: () => stats } as unknown as Cache;
   const isRight = (settings: Partial<Plan["network"]>): boolean => {

@@ -16,7 +16,7 @@ test.each([
   ["many", "inside"],
   ["flushes", "inside"],
 ])(
-  "under the protocol %s, replicasOf maps only the record %s the namespace to the clients' key",
+  "with the workload protocol %s, replicasOf reports the record stored %s the namespace as the client's key",
   (protocol, expected) => {
     const records = Object.entries(STORED).map(([value, key]) => ({
       key,

@@ -199,7 +199,7 @@ describe("a stale read under a clock fault", () => {
       [{ ...defined(step[0]), startMs: 1000 }],
       declaring({ extraSkewMs: 0 }),
     ],
-  ])("%s: excused is %s", async (_, isExcused, faults, policy, name = policy.name) => {
+  ])("with %s, whether it is excused is %s", async (_, isExcused, faults, policy, name = policy.name) => {
     const { record } = (await replayCache(cachePlan({ operations }))).outcome;
     const plan = { ...record.plan, faults, policy: name };
     const history = record.history.map((each) => (each.kind === "get" ? { ...each, value: "old" } : each));

@@ -46,7 +46,7 @@ test("a node that runs every kind of background timer at once raises no false al
   expect(await violationsOf("quorum", fields)).toEqual([]);
 });
 
-test("a server that serves several clients with one read raises no false alarm", async () => {
+test("no violation is reported when the Redis server answers several clients' concurrent GETs with one shared read", async () => {
   const workload = "protocol: redis, keys: 1, bursts: 100%, clients: 8, operations: 5";
   expect(await violationsOf("abd", `cluster: { machines: 2 }, workload: { ${workload} }`)).toEqual([]);
 });

@@ -49,7 +49,7 @@ test("a write-ahead log that is compacted in time is never flagged as too long",
   expect(isTooLong()).toBe(false);
 });
 
-test("a write-ahead log may double again after a full disk prevented its compaction", async () => {
+test("the simulator does not flag a write-ahead log as too long soon after a full disk made its compaction fail", async () => {
   const { state, disk, write, isTooLong } = watched();
   await disk.replace([part(100)]);
   await write(201);

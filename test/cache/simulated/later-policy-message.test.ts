@@ -3,7 +3,7 @@ import { ALL_FORMATS } from "../../../sim/cache/adapter/cache-frames.ts";
 import { createCodec } from "../../../src/wire/codec.ts";
 
 test.each(ALL_FORMATS)(
-  "a policy's message without a batch is read in wire version $version",
+  "a policy message without the optional batch field round-trips in wire version $version",
   ({ version }) => {
     const codec = createCodec({ frameBytesMax: 1000, formats: ALL_FORMATS });
     const message = {

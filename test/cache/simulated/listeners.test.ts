@@ -40,7 +40,7 @@ test.each(REPEATING)(
   },
 );
 
-test("a notified write that later reads as missing is a violation only if it was acknowledged", async () => {
+test("a write that listeners heard of but that later reads as missing is a violation only if it was acknowledged", async () => {
   const failing = (status: "failed" | "stored") =>
     inNamespaces((part) => ({
       async setMany(...given: Parameters<Cache["setMany"]>) {

@@ -54,7 +54,7 @@ test("when sampled, the first ten seeds have all monitors, and about one later s
 });
 
 test.each([{ monitors: "all" }, { monitors: "sampled", worlds: "small" }])(
-  "every seed has all monitors with %o",
+  "every seed runs the full set of runtime checks with the settings %o",
   (settings) => {
     expect(seedsWithAll(settings, 20)).toHaveLength(20);
   },
@@ -80,7 +80,7 @@ test.each([
   ["a timer for each key", startTimer, true, []],
   ["a request for each key", openRequest, true, []],
 ])(
-  "the default leak check flags only unbounded growth, for a policy that keeps %s",
+  "the default leak check flags growth per write but not per key: a policy that keeps %s",
   async (_title, acquire, isPerKey, leaked) => {
     const policy: Policy = {
       ...abd,

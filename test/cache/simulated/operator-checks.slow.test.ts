@@ -157,7 +157,7 @@ describe("the invariant rejections-have-causes", () => {
     await expectCaught(expiring, ignoresTtl, /^5 writes on n1 failed \(store-full\)/);
   });
 
-  test("accepts a cache that is full of live keys", async () => {
+  test("accepts writes that are rejected because the cache is full of unexpired keys", async () => {
     const operations = expiring.operations.map((each) => ({ ...each, input: { value: each.id } }));
     expect(await judged({ ...expiring, operations })).toEqual({
       summaries: [],
@@ -213,7 +213,7 @@ describe("the foreign-disk fault", () => {
     expect(record.missedFaults).toEqual(faults);
   });
 
-  test("does not excuse a miss on another node", async () => {
+  test("still lets a wrong miss be reported on a node that kept its own disk", async () => {
     const forgets: System = {
       ...cacheSystem,
       boot(machine, booted) {

@@ -152,7 +152,7 @@ describe("a replica that lost an acknowledged write and is partitioned from its 
     expect(outcome.violations).toEqual([]);
   });
 
-  test("causes a violation of regular if it votes anyway", async () => {
+  test("makes a read wrongly miss if a planted bug lets it vote before catching up", async () => {
     const outcome = await run(plan, { system: createCacheSystem([votesAtOnce]), invariants });
     expect(endings(outcome)).toEqual({ "c1:1": "ok", "c3:1": "miss" });
     expect(outcome.violations.map(({ invariant }) => invariant)).toContain("regular");

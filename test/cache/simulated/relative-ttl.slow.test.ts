@@ -138,7 +138,7 @@ describe("runs of the scenario clock-jump-relative", () => {
     }
   });
 
-  test("have no expiry allowance under the naive policy, which uses only wall clocks", async () => {
+  test("record no tolerance for late expiry under the naive policy, which uses only wall clocks", async () => {
     const [plan] = plans as [Plan];
     const { record } = await run({ ...plan, policy: "naive" }, { system: cacheSystem, invariants: [] });
     expect(record).not.toHaveProperty("expiryAllowanceUs");

@@ -42,7 +42,7 @@ async function measured(
   return { valueOf, waitsMs };
 }
 
-test("a sampled run scales its measures to the full workload, shows no queueing, and omits peaks", async () => {
+test("a run that simulates only a sample of the traffic scales its rates up to the full load, and reports no peaks or latencies", async () => {
   const { valueOf, waitsMs } = await measured({
     thresholds: { recordsMax: 200_000, stubsMax: 1_000_000 },
     application: { warm: true },
@@ -54,7 +54,7 @@ test("a sampled run scales its measures to the full workload, shows no queueing,
   expect(["origin-load-peak", "read-p50", "messages"].map(valueOf)).toEqual([null, null, null]);
 });
 
-test("an origin at twice its capacity rejects half of the queries, and the rest wait a full queue", async () => {
+test("an origin database at twice its capacity rejects half of the queries, and the rest wait for a full queue to drain", async () => {
   const { valueOf, waitsMs } = await measured({
     origin: { queueMax: 500 },
     application: { reads: "direct" },

@@ -54,9 +54,12 @@ describe("the invariant pipeline-order", () => {
       { thresholds: { pipelineOrder: 2 } },
       "--pipeline-order node",
     ],
-  ])("gives the expected verdict when %s", (_, history, changes, verdict) => {
-    expect(judged(pipelineOrder, history, changes)).toBe(verdict);
-  });
+  ])(
+    "checks that no later pipelined write is visible without the earlier ones: %s",
+    (_, history, changes, verdict) => {
+      expect(judged(pipelineOrder, history, changes)).toBe(verdict);
+    },
+  );
 });
 
 describe("the invariant atomic-transactions", () => {

@@ -42,11 +42,11 @@ const tinyPages: Plan = {
   thresholds: { bytesPerKeyPage: 1 },
 };
 
-test("an unfinished key listing is not a violation if the nodes' pages are tiny", async () => {
+test("a key listing that runs out of time is not a violation if each page holds very few keys", async () => {
   expect(await listWith(tinyPages, (page) => page)).toEqual({ problems: [], results: ["ok"] });
 });
 
-test("a listing that spends its time on empty pages is a violation", async () => {
+test("the simulator reports a key listing that returns only empty pages until its time is up", async () => {
   const { problems } = await listWith(tinyPages, (_, from) => ({ keys: [], next: from + 1 }));
   expect(problems).toContainEqual(expect.stringContaining("nothing went wrong"));
 });

@@ -30,7 +30,7 @@ test("crashes that wait for a message reveal the lost writes of a policy without
   expect(await violatedBy([crash])).toContain("linearizable");
 });
 
-test("a policy without repair fails the liveness check if it wrongly claims to tolerate a lost replica", async () => {
+test("a policy that claims to tolerate one lost replica, but cannot, violates operations-end when a node is isolated", async () => {
   const faults = [{ kind: "partition", count: 1, shape: ["isolate-one"] }];
   const faultBudget = { summary: "any one replica", ownersLost: () => 1 };
   expect(await violatedBy(faults)).not.toContain("operations-end");

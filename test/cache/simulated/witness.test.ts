@@ -330,7 +330,7 @@ test("a replica that stores an older version after dropping a newer record is re
   expect(former.holds(record(2))).toBeNull();
 });
 
-test("tooFarAhead reports a load whose version is too far above what a majority has dropped", () => {
+test("tooFarAhead reports a loaded value whose version is so high that a later write could get a lower one", () => {
   const revision = { number: 1, node: "n1", incarnation: 1 };
   const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
   const among = (...forgotten: readonly number[]) =>
@@ -373,7 +373,7 @@ describe("the anti-entropy monitor", () => {
     expect(compare(undefined, other, false)).toMatch('has nothing of "k"');
   });
 
-  test("accepts a missing record that was dropped meanwhile, or after a membership change", () => {
+  test("does not report a record missing after a repair if it was dropped meanwhile or membership changed", () => {
     expect(compare(undefined, holder("n2", record(2)), true, KEY)).toBeNull();
     expect(compare(record(1), holder("n2", record(2), { epoch: 2 }))).toBeNull();
     expect(compare(record(1), holder("n2", record(2), { isChanging: true }))).toBeNull();

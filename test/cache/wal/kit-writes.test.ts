@@ -114,7 +114,7 @@ describe.each(Object.entries(WRITES))("kit.%s", (_name, { write, read, expected 
 });
 
 test.each(["done", "disk-failed"] as const)(
-  "durable.save of a, b, then a again confirms the last only after b is overwritten (%s)",
+  "saving a, b and then a again is not confirmed while a crash could still leave b on disk (%s)",
   async (outcome) => {
     const disk = new FakeDisk();
     const { kit } = await open(disk);

@@ -92,7 +92,7 @@ test.each([
   [{ kind: "crash", machine: "n1", keepsDisk: true, keepsKernel: true }, "kill the process on n1"],
   [{ kind: "partition", shape: "isolate-one", left: ["n1"], right: ["n3"] }, "partition: n1 | n3"],
   [{ kind: "partition", shape: "one-way", left: ["n1"], right: ["n3"] }, "partition one-way: n1 > n3"],
-])("the description of the fault %j mentions only its actual effect", (fault, text) => {
+])("the fault %j is described by what it does to the machines", (fault, text) => {
   expect(faultText(fault)).toBe(text);
 });
 

@@ -28,7 +28,7 @@ test("a message that is lost repeatedly is described once, with its count and la
   ]);
 });
 
-test("a retry delivered three times is described once, and a duplicate is described twice", () => {
+test("an explanation collapses three deliveries of one message into one step, but lists two deliveries separately", () => {
   const story = ["a", "b", "a", "b", "a"].map((message, at) => ({
     ...lost(at + 1, message),
     kind: "net.deliver",

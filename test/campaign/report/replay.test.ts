@@ -383,7 +383,7 @@ test.each([
   expect(renderRealIntro(run, undefined, plainPage).join("\n")).toContain(`  ${text}`);
 });
 
-test("the summary of real runs shows a violation as unexpected even if an earlier run was excused", async () => {
+test("the summary of runs on real processes marks a violation as unexpected if it was excused in only one of two runs", async () => {
   const { outcome } = await replay(toyPlan(), { system: toySystem, invariants: [] });
   const results = [violation([], { endedBy: "a lost disk" }), violation([])].map((each) => ({
     outcome: { ...outcome, violations: [each] },

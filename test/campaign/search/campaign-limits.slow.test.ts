@@ -45,7 +45,7 @@ describe("a campaign with failuresMax", () => {
     expect(strict.rows[0]?.tally.violations[0]?.seed).toBe(defined(strict.rows[0]).tally.seedCount);
   });
 
-  test("is complete if its last seed reaches the limit", async () => {
+  test("counts as complete, not as stopped early, if the failure limit is reached on its last seed", async () => {
     const { isComplete, stoppedBy } = await campaign("throwing", { failuresMax: 8 });
     expect({ isComplete, stoppedBy }).toEqual({ isComplete: true, stoppedBy: null });
   });
@@ -143,7 +143,7 @@ test("a time budget beyond the maximum timer delay does not stop a campaign at o
   expect(report).toMatchObject({ isComplete: true, stoppedBy: null });
 });
 
-test("the seeds to rerun are chosen by their position in the whole campaign, not in a slice", async () => {
+test("a campaign limited to seeds 3 to 9 does not rerun seed 3 for determinism as if it were the first seed", async () => {
   const report = await campaign("central", { slice: { first: 3, last: 9 } });
   expect(report.rows.map(({ tally }) => tally.rerunCount)).toEqual([0, 0]);
 });

@@ -43,7 +43,7 @@ describe("a campaign", () => {
     expect(row?.tally.mismatches).toEqual([]);
   });
 
-  test("counts as many events as two campaigns over the two parts of its seed range", async () => {
+  test("over seeds 1 to 12 counts as many events as campaigns over 1 to 5 and 6 to 12 together", async () => {
     const whole = await campaign(["promising"]);
     const first = await campaign(["promising"], { seeds: { first: 1, last: 5 } });
     const second = await campaign(["promising"], { seeds: { first: 6, last: 12 } });

@@ -108,7 +108,7 @@ describe("groupFindings", () => {
     expect(two).toBe(one);
   });
 
-  test("seedsByName sums the failing seeds of an invariant across shapes", () => {
+  test("seedsByName adds up the failing seeds of one invariant's different counterexamples", () => {
     const both = [finding({}), finding({ shape: ["another"], seedCount: 3 })];
     expect(seedsByName(both)).toMatchObject([{ name: "linearizable", seedCount: 5 }]);
   });
@@ -239,7 +239,7 @@ describe("findings of race and fault trials", () => {
     expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));
   });
 
-  test("a finding is grouped with another of the same rule that covers all its damaged data", () => {
+  test("a lost update of column a.n is merged into the finding for a lost update of a.m and a.n", () => {
     const causes = ["lost-update: a.n", "lost-update: a.m, a.n", "lost-update: b", "orphan: b"];
     const groups = groupFindings(causes.map((cause) => race(cause)));
     expect(groups.flatMap((group) => group.finding.shape)).toEqual(causes.slice(1));

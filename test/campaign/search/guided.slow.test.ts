@@ -92,7 +92,7 @@ test("a variation's seed encodes the original seed and up to three variation ste
   expect(partsOf(variedSeed(full, 0))).toEqual({ first: 17, variations: [64, 1, 1] });
 });
 
-test("plan variations are valid plans that carry their own seed", () => {
+test("a plan varied by the guided search records its own seed, and can be saved and loaded", () => {
   const known = namesOf(registry);
   for (const name of sampled(scenarioNames, 8)) {
     const job = { scenario: { ...loadedScenario(name), strategy: "guided" }, policy: "abd" };

@@ -159,7 +159,7 @@ test("a seed that fails only with the change leaves the verdict undecided until 
   expect(results.map((parts) => summaryVerdict([now], [before], parts))).toEqual([UNDECIDED, PASSED, FAILED]);
 });
 
-test("a frequent known failure needs more runs, because it could mask a second bug", () => {
+test("a known failure in 84 of 120 runs needs more runs to rule out a second bug, unlike one in 10 of 120", () => {
   const needsRuns = (runs: number, failed: number): boolean[] =>
     judgeFailures(report(altered(runs, failed)), report(row(runs, [lost(failed)])), noExtraRuns()).map(
       (each) => each.needsRuns,
@@ -283,7 +283,7 @@ test("counterexample sizes are counted in power-of-two buckets", () => {
   expect(extents.reduce(mergeExtents).sizeCounts).toEqual([3, 2, 1]);
 });
 
-test("the summary lists a dropped guarantee and a dropped scenario, and reports neither as fixed", () => {
+test("the summary lists a guarantee and a scenario that are no longer checked, instead of calling their failures fixed", () => {
   const now = report({ ...row(20, [lost(4)]), mustHold: ["no-races"] });
   const summary = markdownSummary(
     now,
@@ -302,7 +302,7 @@ test.each([
   [1, "absent"],
   [500, "known"],
 ])(
-  "a baseline's failure at seed %i is judged %s after the base build passes seeds 1 to 20",
+  "a baseline's failure at seed %i counts as %s on the base build if a rerun of seeds 1 to 20 there passes",
   (seed, verdict) => {
     const failing = report(row(20, [lost(1, { seed })]));
     expect(judgeFailures(failing, failing, { ...noExtraRuns(), repeated: [row(20, [])] })).toMatchObject([

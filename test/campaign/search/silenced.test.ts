@@ -28,7 +28,7 @@ test("silencedIn reports a formerly frequent feature that no longer occurs", () 
   expect(featuresOf(report({ calm: [], busy: [["probe/hedged", 1]] }), before)).toEqual([]);
 });
 
-test("silencedIn ignores a missing feature that was rare before", () => {
+test("silencedIn does not report lost coverage for a code path that the baseline reached only rarely", () => {
   expect(featuresOf(report({ calm: [] }), report({ calm: [["probe/hedged", 5]] }))).toEqual([]);
 });
 

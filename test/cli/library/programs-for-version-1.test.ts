@@ -46,7 +46,7 @@ test("plan operations can be read and changed through their version 1 field name
   }
 });
 
-test('setting only kind to "get" turns a plan\'s writes into reads', async () => {
+test('code that sets the old field kind to "get" on each planned operation makes them all run as reads', async () => {
   const plan = drawPlan("calm", { seed: 3 });
   const operations = plan.operations.map((operation) => ({ ...operation, kind: "get" as const }));
   const { history } = (await run({ ...plan, operations })).record;

@@ -74,7 +74,7 @@ test("the failure story of a hand-written system with machines shows its crashes
   expect(reporterOf(replayed)?.findingStory(replayed, violation).steps.join()).toMatch(/crash/i);
 });
 
-test("the entry points validate the trials of a plan", async () => {
+test("planSchema, loadPlan and run all reject a plan whose trials.readyMs is not a number", async () => {
   const wrong = { ...plan, trials: { ...trials, readyMs: "soon" as never } };
   expect(planSchema.safeParse(wrong).error?.issues).toMatchObject([{ path: ["trials", "readyMs"] }]);
   expect(JSON.stringify(loadPlan(JSON.stringify(wrong), "plan", {}))).toContain("trials.readyMs");

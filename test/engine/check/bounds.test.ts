@@ -20,13 +20,13 @@ test("accepts a resource count that equals its limit", () => {
   expect(summariesOf(0, 10, 9)).toEqual([]);
 });
 
-test("reports the peak level if a bound was exceeded at any time", () => {
+test("reports a node's peak record count if it exceeded the limit at any time", () => {
   expect(summariesOf(0, 11, 13, 9, 12)).toEqual([
     "n1, in life 1, had 13 records at 2.000 ms; its bound is 10",
   ]);
 });
 
-test("reports a level of NaN as exceeding its bound", () => {
+test("reports a resource count of NaN as exceeding its limit", () => {
   expect(summariesOf(Number.NaN)).toHaveLength(1);
 });
 

@@ -78,7 +78,7 @@ function holds(invariant: Invariant, history: History, clockSkewMs = 0): boolean
   return invariant.check(record(history, { clockSkewMs })).length === 0;
 }
 
-test(`with TTLs, the checker has no false alarm and almost no miss in ${CASES} histories`, () => {
+test(`with TTLs, the checker rejects no linearizable history and overlooks almost no violation in ${CASES} histories`, () => {
   const counts = { right: 0, wrong: 0, overlooked: 0 };
   fc.assert(
     fc.property(fc.oneof(wild, genuine(expiring)), (history) => {

@@ -158,7 +158,7 @@ describe("the limit on messages after a run has settled", () => {
     expect(found(100, ["c1 get a 20..25", "c2 get a 24..26"])).toEqual([]);
   });
 
-  test("allows extra requests from a read that outlasts the retry interval", () => {
+  test("allows more messages if a read took longer than the retry interval", () => {
     expect(found(14, [...reads.slice(0, 3), "c1 get a 50..160"])).toEqual([]);
   });
 });

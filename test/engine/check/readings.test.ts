@@ -94,7 +94,7 @@ describe("the order of events in a history", () => {
     ["nanoseconds", "1000", "900"],
     ["nanoseconds since 1970", "1740823201001000100", "1740823201001000000"],
     ["dates", '#inst "2025-03-01T00:00:00.100-00:00"', '"2025-03-01T01:00:00+02:00"'],
-  ])("is checked against timestamps in %s", async (_, later, earlier) => {
+  ])("gets a note if it contradicts the timestamps, given as %s", async (_, later, earlier) => {
     const text = `{:process 0 :type :invoke :f :read :time ${later}} {:process 1 :type :invoke :f :read :time ${earlier}}`;
     expect(await check(text)).toMatchObject({
       notes: [expect.stringMatching(/^line 1 has an earlier timestamp/), NOTHING_READ],

@@ -123,7 +123,7 @@ test("allows a tombstone at the end of its grace period to be missing elsewhere"
   expect(check(OWNERS, holding, machine("n2"), machine("n3"))).toHaveLength(1);
 });
 
-test("allows an unknown value to be missing elsewhere only if it expires within the tolerance", () => {
+test("lets other replicas lack a value that one still holds only if it is about to expire", () => {
   const holding = machine("n1", "k=a");
   const violationsWith = (remainingMs: number) => {
     const ending = { ...holding, replicas: holding.replicas.map((entry) => ({ ...entry, remainingMs })) };
@@ -134,7 +134,7 @@ test("allows an unknown value to be missing elsewhere only if it expires within 
   expect(violationsWith(2.001)).toHaveLength(1);
 });
 
-test("allows a tombstone left by an expired value, unless the key was deleted later", () => {
+test("allows one replica to keep a tombstone for an expired value, but not for a deleted one", () => {
   const stub = [machine("n1"), machine("n2"), machine("n3", "k=")];
   const outcomeOf = (...lines: readonly string[]) =>
     replicasConverge.check(record(history(...lines), { machines: stub, owners: () => OWNERS }));

@@ -174,7 +174,7 @@ describe.each(cases)("$invariant.name", ({ invariant, broken, kept }) => {
     expect(check(violations[0]?.operations ?? [])).toHaveLength(1);
   });
 
-  test.each(kept)("reports no violation for %s, %s, %s ...", (...lines) => {
+  test.each(kept)("reports no violation for the history that begins %s, %s, %s", (...lines) => {
     expect(check(history(...lines))).toEqual([]);
   });
 });

@@ -30,7 +30,7 @@ test.each([
   expect(defined(wrongOperation(violation, 0)).id).toBe(id);
 });
 
-test("wrongOperation picks a read for the regular invariant, and returns null for single-flight", () => {
+test("wrongOperation blames the stale read for a regular-register violation, and no operation for a single-flight one", () => {
   const violation = defined(violationsOf(regular, ...STALE)[0]);
   expect(defined(wrongOperation(violation, 0)).id).toBe("c2#1");
   expect(wrongOperation({ ...violation, invariant: "single-flight" }, 0)).toBeNull();

@@ -114,7 +114,7 @@ describe("the kernel", () => {
 });
 
 describe("causes (the identities that random choices are keyed by)", () => {
-  test("count ordinals separately for each call site", () => {
+  test("number their random choices 0, 1, 2 separately for each call site", () => {
     const operation = operationCause("c1#1");
     const places = [1, 1, 2, 1, 2, 3, 1];
     expect(places.map((place) => operation.nextOrdinal(place))).toEqual([0, 1, 0, 2, 1, 0, 3]);

@@ -76,7 +76,7 @@ test("the PCT scheduler finds a depth-2 bug at the guaranteed rate with depth 2,
   expect(shareOf(1, shows)).toBe(0);
 });
 
-test("at depth 1, a link's priority is constant over time and unaffected by adding a link", () => {
+test("at PCT depth 1, a link's delay is constant over time and unaffected by adding another link", () => {
   const world = worldOf(7, 1);
   const before = chains.map((chain) => delayOf(world, chain));
   world.nowUs = 999;

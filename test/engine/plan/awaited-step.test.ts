@@ -27,7 +27,7 @@ function faultsOf(spec: object, drawn = system): Fault[] {
 }
 
 describe("for a fault triggered by a step (`when`), a seed draws", () => {
-  test("the machine that the fault affects, one kind of step, its number and how long the fault lasts", () => {
+  test("the machine, the triggering message or state, which occurrence of it, and the duration, within the given ranges", () => {
     const faults = faultsOf({ when: { sends: "any", reaches: "any", number: "2..4", within: "1s..2s" } });
     const drawn = new Set(faults.map(({ when }) => String(when?.sends ?? when?.reaches)));
     expect([...drawn].sort()).toEqual(["caught-up", "store", "vote"]);

@@ -41,7 +41,7 @@ test.each([
     { rate: 1, operations: undefined, from: { eu: "90%", asia: "10%" } },
     { n3: 9, asia: 1 },
   ],
-])("the workload %j has the clients %j", (workload, expected) => {
+])("the workload %j spreads its clients over machines and regions as %j", (workload, expected) => {
   expect(clientsPerPlace(workload)).toEqual(expected);
 });
 
@@ -50,7 +50,7 @@ test.each([
   [{ from: { eu: "70%", us: "30%" } }, "4 clients cannot have these shares: set workload.clients to 10"],
   [{ from: { mars: "100%" } }, "mars"],
   [{}, '"asia" has no machine, and so no clients'],
-])("the workload %j is rejected", (workload, message) => {
+])("the workload %j is rejected because its clients cannot be placed as requested", (workload, message) => {
   expect(checkScenario(scenarioWith({ cluster, network, workload }), knownNames)).toMatchObject([
     { message: expect.stringContaining(message) },
   ]);

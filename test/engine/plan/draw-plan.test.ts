@@ -272,7 +272,7 @@ describe("drawn faults", () => {
     expect(new Set(machines).size).toBe(1);
   });
 
-  test("crash as many machines at once as budget.forgetting allows", () => {
+  test("have as many machines down at once as may lose their data (budget.forgetting), and no more", () => {
     const together = (forgetting: number): number => {
       const of = scenario({
         cluster: { machines: 5, replication: 5 },

@@ -41,7 +41,7 @@ test("every kind of fault, operation and protocol is drawn", () => {
   expect(missing((knownNames.protocols ?? []).map((name) => `.workload.protocol=${name}`))).toEqual([]);
 });
 
-test("every field of every section is drawn, unless it is left out on purpose", () => {
+test("randomly generated scenarios use every field of the scenario schema, apart from listed exceptions", () => {
   const kept = (schema: Schema) => fieldsOf(schema).filter(([name]) => !LEFT_OUT.includes(name));
   const fields = kept(scenarioJsonSchema()).flatMap(([name, section]) => [
     `.${name}`,

@@ -65,7 +65,7 @@ describe("membership changes in a scenario", () => {
     expect(calls.filter(({ data }) => (data as { isDone?: boolean }).isDone)).toHaveLength(2);
   });
 
-  test("may be triggered by a message, and overlapping changes count from that moment", async () => {
+  test("may start when a message is sent, and a following `meanwhile` change is timed from then", async () => {
     const plan = planOf(
       "changes:\n  - { add: [s1], at: 2s }\n" +
         "  - { add: [s2], meanwhile: 0ms, when: { sends: pull, number: 1, within: 2s } }\n" +
@@ -106,7 +106,7 @@ describe("membership changes in a scenario", () => {
     ]);
   });
 
-  test("may be abandoned with givesUp, if enough members remain either way", async () => {
+  test("with givesUp are abandoned after the given time, unless that could leave too few members", async () => {
     const givesUp = "givesUp: { after: 1ms..1500us }";
     const plan = planOf(`changes:\n  - { drain: [n2], at: 2s, ${givesUp} }\n  - { add: [s1], ${givesUp} }\n`);
     expect(plan.changes?.map(({ givesUpMs }) => givesUpMs)).toEqual([1, 1]);

@@ -53,7 +53,7 @@ test.each([
   ["rate: [{ rate: 5 }, { at: 1h, rate: 9 }]", "has no effect"],
   ["rate: [{ rate: 5 }, { at: 1s, rate: 900k/s }]", "at most 1100000 operations"],
   ["keys: 100001", "100000"],
-])("the workload { %s } is rejected", (workload, message) => {
+])("the workload { %s } is rejected for an invalid rate schedule or too many keys", (workload, message) => {
   expect(loadScenario(`name: x\nstory: x\nworkload: { ${workload} }`, "x.yaml", known)).toMatchObject({
     problems: [{ message: expect.stringContaining(message) }],
   });

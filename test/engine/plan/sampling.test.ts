@@ -46,7 +46,7 @@ test.each([0, 0.9, 1, 1.4])("groups of keys have the shares of Zipf's law with e
 });
 
 describe("a sampled plan", () => {
-  test("scales requests and memory, but not the origin", () => {
+  test("scales down the request count and memory limit, but not the origin database's concurrency", () => {
     const { plan, requests } = planOf();
     expect(planSchema.parse(plan)).toMatchObject({
       sampling: { factor: 200, realKeys: 1_000_000 },

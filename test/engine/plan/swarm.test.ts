@@ -84,7 +84,7 @@ test("each detour (optional slow code path) is enabled by seed, with its own pro
   expect(plans({ detours: { share: "0%" } }, 20).every((plan) => plan.detours === undefined)).toBe(true);
 });
 
-test("drawn crash points are those that the system declares", () => {
+test("generated crash-point faults use exactly the crash points that the system declares", () => {
   const points = plans({ faults: [{ kind: "crash-point" }] }, 100).flatMap((plan) =>
     plan.faults.flatMap((fault) => (fault.kind === "crash-point" ? [fault.point] : [])),
   );

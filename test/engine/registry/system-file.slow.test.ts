@@ -62,7 +62,7 @@ describe("a system that reports when a machine has recovered", () => {
     return (await run(plan, optionsFor(extended, plan))).statistics.crashCount;
   };
 
-  test("gets all its crashes if it recovers, and no further ones if it does not", async () => {
+  test("gets all four planned crashes, but none if it never reports recovery", async () => {
     expect(await crashesOf("recovers.ts", true)).toBe(4);
     expect(await crashesOf("never-recovers.ts", false)).toBe(0);
   });

@@ -44,7 +44,7 @@ test("with forgettingMax 1, each crash waits until the previous machine has reco
   expect(violations).toEqual([]);
 });
 
-test("with forgettingMax 0, no crash occurs", async () => {
+test("no planned crash happens if the plan allows no machine to lose its data", async () => {
   expect((await crashesOf(0)).times).toEqual([]);
 });
 

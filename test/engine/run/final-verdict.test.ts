@@ -22,7 +22,7 @@ test("a run that checks only the operation history stops soon after the last res
   expect(early.record.history).toEqual(whole.record.history);
 });
 
-test("a run waits until a paused machine has started an operation whose client gave up", async () => {
+test("a run does not end early before a paused machine has processed a request whose client timed out", async () => {
   const { early, whole } = await bothRuns({
     faults: [{ kind: "pause", machine: "n1", startMs: 50, endMs: 3000 }],
   });

@@ -138,7 +138,7 @@ describe("a final read", () => {
       expect(await resultsIf(() => false)).toEqual(["ok", "ok"]);
     });
 
-    test("fails if no two attempts in a row succeed", async () => {
+    test("a system that never has two successes in a row is reported as not recovered", async () => {
       const violationsUnder = async (chosen: Plan) => {
         let count = 0;
         const flapping = failing(() => ++count % 3 > 0);
@@ -224,7 +224,7 @@ describe("the one fault left active while liveness is checked", () => {
   const kept = (faults: Fault[], spareCount = 1, mayForget = true) =>
     keptFaultOf(cachePlan({ faults }), MACHINES, spareCount, mayForget);
 
-  test("is the last-ending fault of a kind that can be prolonged", () => {
+  test("is the fault that would have ended last, ignoring one-off faults such as a process kill", () => {
     const jump = { kind: "kill-process", startMs: 0, endMs: 3000, machine: "n1", process: "any" } as const;
     expect(kept([{ ...pause("n2"), endMs: 2500 }, pause("n3"), jump])?.outsiders).toEqual(["n2"]);
     expect(kept([jump])).toBeNull();

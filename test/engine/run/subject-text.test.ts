@@ -68,7 +68,7 @@ describe("a policy name with parameters", () => {
   });
 });
 
-test("a scenario's policies are checked against its replication, with the line", () => {
+test("a scenario with quorum(read=3) and only two replicas is rejected, with the line number", () => {
   const text =
     "name: s\nstory: A story.\ncluster: { machines: 5, replication: 2 }\npolicies: [abd, quorum(read=3)]\n";
   const loaded = loadScenario(text, "s.yaml", { ...known, policies: cards.map(({ name }) => name), cards });

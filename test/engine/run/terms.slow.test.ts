@@ -84,13 +84,16 @@ test("without a leader, a fault's report says how many messages after the start 
 test.each([
   ["journal", 9],
   ["memory", 3],
-] as const)("with durability %s, the fault budget allows %i of 9 crashes", async (durability, count) => {
-  const plan = threeTerms("abd", { crashes: ["n1", "n2", "n3"], waitMs: 1000 });
-  const { statistics } = await runPlan({ ...plan, cluster: { ...plan.cluster, durability } });
-  expect(statistics.crashCount).toBe(count);
-});
+] as const)(
+  "with durability %s, %i of 9 planned crashes happen, since only so many nodes may lose data",
+  async (durability, count) => {
+    const plan = threeTerms("abd", { crashes: ["n1", "n2", "n3"], waitMs: 1000 });
+    const { statistics } = await runPlan({ ...plan, cluster: { ...plan.cluster, durability } });
+    expect(statistics.crashCount).toBe(count);
+  },
+);
 
-test("leader terms for which no time is left are reported as missed faults", async () => {
+test("planned leader changes that do not fit before the fault phase ends are reported as missed faults", async () => {
   const { record } = await runPlan(threeTerms("multi-paxos", { endMs: 1 }));
   expect(record.missedFaults).toMatchObject([{ id: "t2" }, { id: "t3" }]);
 });

@@ -44,7 +44,7 @@ test.each([
   expect(attempts.plan.operations).toHaveLength(defined(reported.at(-1)));
 });
 
-test("shrinking with early-ending runs is redone with full runs if its result throws later", async () => {
+test("shrinking falls back to a larger plan if the smallest one, checked only up to its violation, throws when run in full", async () => {
   const attempts = new Attempts(
     { plan, violation, outcome, kind: "violation" },
     {

@@ -6,7 +6,7 @@ import { shrink } from "../../../sim/engine/shrink/shrink.ts";
 import { loadedBugScenario } from "../../support/bug-scenario.ts";
 import { defined } from "../../support/defined.ts";
 
-test("a liveness failure in a healed quorum is still one after shrinking", async () => {
+test("a plan in which a connected majority makes no progress still shows that same failure after shrinking", async () => {
   const bug = defined(bugs.find(({ name }) => name === "full-queue-blocks-writes"));
   const plan = planOfBug({ bug, scenario: loadedBugScenario(bug), invariants }, 1);
   const shrunk = await shrink(plan, { registry: { systems: [bug.planted], invariants }, candidatesMax: 20 });

@@ -18,7 +18,7 @@ describe("per-message latency settings", () => {
     expect(journeys?.sampler(Uint8Array.of(2))).toBeNull();
   });
 
-  test("are skipped if the network has none", async () => {
+  test("add no delay when none are configured", async () => {
     expect(createJourneys(base, kindOf)).toBeNull();
     const registry = worldHarness(["n1", "n2"], base);
     registry.at(1, () => registry.send("n1", "n2", "x"));

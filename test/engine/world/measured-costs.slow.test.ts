@@ -67,7 +67,7 @@ test("CPU costs of a fraction of a microsecond add up", async () => {
   expect(endUs(outcome)).toBe(10);
 });
 
-test("records are charged one by one, however they are batched", async () => {
+test("the CPU cost per replicated record is charged for every record, even when records are batched", async () => {
   const costs = { setUs: 50, messages: { "policy append": { eachUs: 0, recordUs: 1000 } } };
   const workload = { clients: 12, operations: 2, keys: 24, mix: { set: 1 } };
   const given = { policy: "multi-paxos", workload };

@@ -92,7 +92,7 @@ test("errors that differ only in stack trace paths count as the same response", 
   expect(difference?.kind).toBe("inside");
 });
 
-test("planWith uses a folder as another cache release, and a file as another user system or policy", () => {
+test("planWith points a plan at the build to compare: a folder as a cache release, or a file as a system or policy", () => {
   const plan = { system: "cache", policy: "abd", cluster: { machines: ["n1"] } } as unknown as Plan;
   const folder = { path: "../before", content: "0123456789abcdef" };
   expect(planWith(plan, folder)).toEqual({

@@ -104,7 +104,7 @@ async function search(toy: Toy, limits: Partial<SearchScope> = {}) {
 }
 
 testProperty([events], { seed: 28, numRuns: 200 })(
-  "the search runs every interleaving that machines can distinguish, and counts it once",
+  "the search runs exactly the interleavings in which some machine sees a different order of events",
   async (all) => {
     const nameOf = (order: readonly number[]): string => JSON.stringify(byMachine(order, all));
     const { end, orders } = await search({ events: all });
@@ -131,7 +131,7 @@ testProperty([events], { seed: 28, numRuns: 200 })(
   },
 );
 
-test("the interleaving search detects a machine whose reported state omits relevant information", async () => {
+test("the interleaving search notices when it merged two machine states that look equal but behave differently", async () => {
   const all = [{ to: 0, after: null }, ...[1, 1, 1].map((to) => ({ to, after: 0 }))];
   const answer = (_call: number, own: readonly number[]) => (own.length === 3 ? own.join() : undefined);
   expect((await search({ events: all, answer, recall: (own) => own.join() })).end?.unmade).toBe(0);

@@ -72,7 +72,7 @@ describe("the search for the cheapest policy that meets all bounds", () => {
     expect(eliminations(verdict)).toMatchObject([null, { bound: "read-p99 < 20ms", isCertain: false }]);
   });
 
-  test("marks an elimination as uncertain while the interval includes the bound", () => {
+  test("marks a policy as only probably too slow while its confidence interval still includes the limit", () => {
     const verdict = judge("read-p99 < 20ms", (policy) => about(policy === "abd" ? 21 : 30, 3));
     expect(eliminations(verdict)).toMatchObject([{ isCertain: false }, { isCertain: true }]);
   });

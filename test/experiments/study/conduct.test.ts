@@ -206,7 +206,7 @@ describe("conclusions agree with the paired differences in the table", () => {
     expect(dominances(6)).toEqual([]);
   });
 
-  test("a significant disadvantage prevents dominance, even if the intervals overlap", () => {
+  test("a policy that is significantly worse in one measure is not ranked as better overall, even if the intervals overlap", () => {
     expect(dominancesOf(tradeOff)).toEqual([]);
   });
 });

@@ -42,7 +42,7 @@ function experiment(study: string, under: string, measure: string) {
 }
 
 describe("claims of the study sound-policies", () => {
-  test("naive loses writes because they skip machines with a copy, and not because of arrival order", async () => {
+  test("naive loses as many writes with instant delivery, and none once it replicates to all five machines", async () => {
     const lost = experiment("sound-policies", "calm, none", "lost-writes");
     const instant: Edit = ["lognormal, median: 2ms, p99: 20ms", "constant, delay: 1us"];
     expect(await lost("naive", instant)).toBeGreaterThan(0.8 * (await lost("naive")));
@@ -83,7 +83,7 @@ describe("claims of the study quorum-sizes", () => {
 });
 
 describe("claims of the study giving-up", () => {
-  test("availability depends on the detection time, not on the number of pings", async () => {
+  test("availability is about the same whether a crash is detected by 2 slow pings or by 8 pings four times as fast", async () => {
     const after = (pings: number) => experiment("giving-up", `after-${pings}, good, crashes`, "availability");
     const [early, late] = [await after(2)("async-primary"), await after(8)("async-primary")];
     const faster = await after(8)("async-primary", ["healthMs: 500ms", "healthMs: 125ms"]);
@@ -125,7 +125,7 @@ describe("claims of the study which-policy", () => {
     );
   });
 
-  test("chain is unavailable for as long as a pause lasts", async () => {
+  test("the chain policy is unavailable for 1.5 s when a node pauses for 1.5 s", async () => {
     const gap = experiment("which-policy", "failover pause", "failover-gap");
     expect(Math.abs((await gap("chain", ["lasts: 3s", "lasts: 1500ms"])) - 1500)).toBeLessThan(200);
   });

@@ -65,7 +65,7 @@ test.each<[string, Fuzzer, Lie, RegExp]>([
   expect(await firstProblem(check, TRIES, problem)).toMatch(problem);
 });
 
-test("a fuzzer catches a node that treats the end of one load as the end of all loads", async () => {
+test("a fuzzer catches a planted bug in which one finished load makes a node forget its other running loads", async () => {
   vi.spyOn(StartTimes.prototype, "remove").mockImplementation(function (this: StartTimes) {
     (this as unknown as { sinceMs: number[] }).sinceMs.fill(Number.POSITIVE_INFINITY);
   });

@@ -6,7 +6,7 @@ import { readSettings } from "./settings.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("a failure of a histogram capped at 1 s shrinks to a single sample of 1000.001 ms", async () => {
+test("the fuzzer shrinks a planted bug that caps histogram samples at 1 s to one sample of 1000.001 ms", async () => {
   const record = Reflect.get(Histogram.prototype, "record");
   vi.spyOn(Histogram.prototype, "record").mockImplementation(function (this: Histogram, durationMs) {
     record.call(this, Math.min(durationMs, 1000));

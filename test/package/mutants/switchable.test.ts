@@ -45,7 +45,7 @@ const PATCHES: readonly (readonly Edit[])[] = [
   ],
 ];
 
-test("switchable code behaves as the original with no patch on, and as patched with one on", () => {
+test("code compiled with switchable mutations behaves like the original with all off, and like each mutant with it on", () => {
   const code = withSwitches(SOURCE, switched(PATCHES));
   expect(resultOf(code)).toBe(-14);
   const results = PATCHES.map((_, number) => resultOf(code, [number]));

@@ -48,7 +48,7 @@ test("the mutation search records when each injected bug first fails a run, and 
   });
 });
 
-test("a patch that kills the process counts as found", async () => {
+test("the mutation search counts an injected bug as found if it kills the process", async () => {
   const { missed } = await hunt((_, on) => (on.includes(4) ? "dies" : null));
   expect(missed).toEqual([0, 1, 2, 3, 5]);
 });

@@ -48,7 +48,7 @@ test("a nested body is learned from Zod", async () => {
   });
 });
 
-test("a schema that validates a copy of the body yields bounds, enum arrays and a field named body", async () => {
+test("init learns minimums, enums and nested fields from a zod schema, even if the service validates a copy of the body", async () => {
   const schema = z.object({
     body: z.string(),
     cents: z.int().min(500),

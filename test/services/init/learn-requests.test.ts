@@ -140,7 +140,7 @@ test("init links the same id field name in two routes to the different routes th
   expect(ids).toEqual({ "POST /c": { wo: "POST /b/neu" }, "POST /d": { wo: "POST /c" } });
 });
 
-test("an id is not linked to a route if it is merely well-formed and changes no row", async () => {
+test("init does not take a route for the source of an id if using that id is accepted but changes no row", async () => {
   const handle: Handler = ({ db, id }) => (id.includes("_") ? { isFound: db.update("fische", id) } : 400);
   expect((await learned({ ...CREATIONS, "PUT /c/:id": [{}, handle] })).ids).toEqual({});
 });
@@ -148,13 +148,16 @@ test("an id is not linked to a route if it is merely well-formed and changes no 
 test.each([
   ["bob@example.com", { "PUT /c/:id": { id: "GET /alle" } }],
   ["ann@example.com", {}],
-])("for the user ann, a list that contains %s yields the id sources %j", async (email, expected) => {
-  const { ids } = await learned({
-    "GET /alle": [null, () => [{ id: "leute_0", email }]],
-    "PUT /c/:id": [{}, ({ db, id }) => db.update("leute", id)],
-  });
-  expect(ids).toEqual(expected);
-});
+])(
+  "init takes ids from a list only if they are another user's: signed in as ann, a list with %s gives %j",
+  async (email, expected) => {
+    const { ids } = await learned({
+      "GET /alle": [null, () => [{ id: "leute_0", email }]],
+      "PUT /c/:id": [{}, ({ db, id }) => db.update("leute", id)],
+    });
+    expect(ids).toEqual(expected);
+  },
+);
 
 test("an id source configured by the user is not overwritten", async () => {
   const ids = { "PUT /c/:id": { id: "POST /a/neu" } };

@@ -98,7 +98,7 @@ test.each([
   ["POST", "200 writes", "200 writes", true],
   ["GET", "200 writes", "200 writes", false],
 ])(
-  "isServed for %s with the response %s, where an unknown method gets %s, returns %s",
+  "init infers whether a route supports %s from its status %s and an unknown method's status %s: %s",
   (method, own, control, expected) => {
     const outcomeOf = (text: string) => ({
       status: Number.parseInt(text),

@@ -210,7 +210,7 @@ describe("a command that precedes the service's start", () => {
     Dockerfile: "FROM node\nCMD MIGRATING=yes node migrate.js && node jobs.js && npm start",
   };
 
-  test("becomes a before step of the service's machine", () => {
+  test("is added by init to the machine's `before` list, with its environment", () => {
     expect(read(files).programs["api"]?.before).toEqual([
       { program: "./migrate.js", env: { MIGRATING: "yes" } },
       { program: "./jobs.js" },

@@ -91,7 +91,7 @@ test.each<[FaultEffect, string, string, number]>([
   ["stall", REQUEST, "c1@1.5 c2@4", 1.5],
   ["isolate", REQUEST, "c1@1.5 c2@4", 1.5],
 ])(
-  'the fault "%s" at the step "%s" gives the charges %s (client@second) and a response at %d s',
+  'the fault "%s" on the message "%s" leads to the charges %s (client@second) and a response at %d s',
   async (effect, target, charges, answered) => {
     const { facts = [], history } = await runWith(aimed(effect, target));
     expect(facts.map(({ value, atUs }) => `${String(value).slice(-2)}@${halfSeconds(atUs)}`).join(" ")).toBe(

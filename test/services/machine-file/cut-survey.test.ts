@@ -67,7 +67,7 @@ async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirst
   return { ...defined(catalogs.find(({ scenario }) => scenario === "races")), sentCount };
 }
 
-test("onlyFirstPairs lists a prefix of the full list of request pairs, with under half the requests", async () => {
+test("with onlyFirstPairs, preparing a race search yields just the first request pairs and sends under half the requests", async () => {
   const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
   expect(first.pairs.map(({ routes }) => routes)).toEqual(
     TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
@@ -92,7 +92,7 @@ test("on a tight time budget, the first stage races only the surveyed routes and
   );
 });
 
-test("results from the first request pairs count towards each route's coverage in the full listing", async () => {
+test("results of a race search's first stage are credited to the right routes once all request pairs are known", async () => {
   const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
   const tally = { ...emptyTally, seedCount: 2, ...pairCounts(first, 1, { pairs: 1, orders: 4 }) };
   const verdicts = new Map([
@@ -160,7 +160,7 @@ test("a budget that ends while faults are listed keeps a pair for each route, an
   );
 });
 
-test("repeated runs on a small budget rotate through the writing routes, and a larger one covers all", async () => {
+test("with too little time to probe all write routes, each run continues with the routes that the last one skipped", async () => {
   const key = randomUUID();
   expect(await survey(key, 500)).toEqual({ sent: ["a", "b"], isCut: true, leftOut: ["POST /c"] });
   expect(await survey(key, 500)).toEqual({ sent: ["c"], isCut: true, leftOut: ["POST /a", "POST /b"] });

@@ -122,7 +122,7 @@ test('the fault target "busiest" is the machine that sends the most messages', (
   expect(senders.flatMap((machine, at) => (sees(beat, at * 100_000, false, machine) ? at : []))).toEqual([5]);
 });
 
-test("a plan without the file-steps rule records no steps for file writes and renames", async () => {
+test("a plan without the file-steps rule does not treat file writes and renames as points for faults", async () => {
   const { steps = [] } = await runWith({}, { rules: ["strict-syncs"] });
   expect(steps.map(({ name }) => name).join()).toBe(
     "node sends beat,node sends ask,node reaches fact asked,node sends yes,node reaches fact answered",
@@ -154,7 +154,7 @@ test.each([
   }
 });
 
-test("a run ends as soon as its early final check succeeds", async () => {
+test("a run ends right after its final reads succeed, when they are moved earlier", async () => {
   const registry = await load(policy);
   const whole = {
     ...planOf(registry, { scenario: loadedScenario("replicas-bursts"), policy }, 1),

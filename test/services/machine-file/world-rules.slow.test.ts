@@ -96,7 +96,7 @@ test("a power loss spares external services", async () => {
   expect(["log-1@1", "provider@1"].map((incarnation) => crashedAtUs.has(incarnation))).toEqual([true, false]);
 });
 
-test("clients reach both sides of most partitions", async () => {
+test("most generated partitions leave clients connected to both sides, so their requests still succeed", async () => {
   const faults: Plan["faults"] = [];
   for (let seed = 1; seed <= 20; seed++) faults.push(...(await drawn("isolated-writer", seed)).faults);
   const spared = faults.filter((fault) => !JSON.stringify(fault).includes("clients"));

@@ -12,7 +12,7 @@ test.each([
   ["an earlier edit of the file", ["a"], [], "new old"],
   ["an edit of another file meanwhile", [], ["b"], "new new"],
 ])(
-  "after a harmless edit and %s, a result is reused only if nothing else changed",
+  "a cached result survives an edit declared harmless only if no other input changed: %s",
   async (_, before, meanwhile, text) => {
     const [folder, key] = [folderOf({ a: "old", b: "old" }), [randomUUID()]];
     const read = (): Promise<string> => {

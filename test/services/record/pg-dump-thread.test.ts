@@ -3,7 +3,7 @@ import { Worker } from "node:worker_threads";
 import { expect, onTestFinished, test } from "vitest";
 import { builtModule } from "../../../sim/engine/files/package-files.ts";
 
-test("pg_dump keeps waiting for its response after a late notification of the previous one", async () => {
+test("the pg_dump worker thread keeps waiting after a spurious wake-up", async () => {
   const flag = new Int32Array(new SharedArrayBuffer(4));
   const worker = new Worker(builtModule("pg-dump"), { workerData: { runs: [[]], flag }, execArgv: [] });
   onTestFinished(async () => void (await worker.terminate()));

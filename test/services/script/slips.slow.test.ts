@@ -77,7 +77,7 @@ test("a partition that blocks no message causes a warning, not a failure", async
   await simulate(QUICK, script);
 });
 
-test("sim.release without a hold causes only a warning in a script that does not use sim.program", async () => {
+test("sim.release with nothing held gives a warning, and does not fail the script", async () => {
   const script: Script = async (sim) => sim.release("n-1", "n-2");
   expect(await warningsOf(script)).toEqual([expect.stringMatching(/found no hold/)]);
   await simulate(QUICK, script);

@@ -162,7 +162,7 @@ function rivalsIn(catalog: TrialCatalog, route: string): string[] {
   return seeds.map((seed) => defined(pairsIn(catalog)[seed - 1]));
 }
 
-test("a second order of one product is paid so that its shipment can race the first order's requests", async () => {
+test("the race search creates and pays a second order so that it can race two shipments of the same product", async () => {
   const catalog = await racesOf(SHOP, ...SHOPPING);
   expect(catalog.obligations).toMatchObject([
     { request: "ship", table: "products", why: undefined },
@@ -175,7 +175,7 @@ test("a second order of one product is paid so that its shipment can race the fi
   ]);
 });
 
-test("a write with no competing request is reported with its route, table and reason", async () => {
+test("a write that nothing could be raced against is listed with its route, table and reason", async () => {
   const order: Routes[string] = async (handling) =>
     (await handling.read("orders")).length > 0 ? 409 : defined(SHOP["order"])(handling);
   const { obligations = [] } = await racesOf({ ...SHOP, order }, ...SHOPPING.slice(0, 4));
@@ -216,7 +216,7 @@ test.each([
     "a second user is rejected (403), even after repeating the recorded steps",
   ],
 ])(
-  "a claim is raced between users, or the reason is reported, when a second user %s",
+  "two users' claims of one parcel are raced only if the second user is allowed to claim: one who %s",
   async (_, routes, rivals, why) => {
     const steps = [SIGN_UP, post("licence"), post("parcel"), post("claim", { id: "{{parcel.body.id}}" })];
     const catalog = await racesOf(routes, ...steps);
@@ -258,7 +258,7 @@ test("the race search offers a parcel to a second courier so that both can claim
   );
 });
 
-test("a locked-out second user is reported as a coverage gap only if a later request may grant access", async () => {
+test("a race between two users is listed as untested if the second gets 403 but a later request might grant access", async () => {
   const routes: Routes = {
     ...couriers(() => true),
     share: ({ write, body }) => write({ shares: { parcel: defined(body["id"]) } }),
@@ -374,30 +374,33 @@ test.each([
     2,
     "no other request of the tests was accepted in its state and touched the same row",
   ],
-])("a test's booking is raced, or the reason is reported, when a second test %s", async (_, id, why) => {
-  const bookings = new Map([
-    ["book", { id: 1 }],
-    ["book2", { id }],
-  ]);
-  const source: RequestSource = {
-    operations: ["book"],
-    repeats: new Map([["book2", { first: "book", isRead: false }]]),
-    styleCount: 1,
-    prepare: () => Promise.resolve(1),
-    request: (f, { recorded = f }) => ({
-      f,
-      key: "k1",
-      input: { body: defined(bookings.get(recorded)), key: recorded },
-    }),
-    checkpointsOf: () => [[stateBefore("book")]],
-    ofTests: { pairs: [], readsAfter: () => [] },
-  };
-  const load: Routes[string] = async ({ write }) => {
-    for (const each of [1, 2]) await write({ events: { id: each, left: 400 } });
-  };
-  const { obligations } = await catalogOf("races", { [LOAD_STATE]: load, book, book2: book }, { source });
-  expect(obligations).toMatchObject([{ request: "book", table: "events", why }]);
-});
+])(
+  "a recorded booking is raced only if a second test books the same event: the second test %s",
+  async (_, id, why) => {
+    const bookings = new Map([
+      ["book", { id: 1 }],
+      ["book2", { id }],
+    ]);
+    const source: RequestSource = {
+      operations: ["book"],
+      repeats: new Map([["book2", { first: "book", isRead: false }]]),
+      styleCount: 1,
+      prepare: () => Promise.resolve(1),
+      request: (f, { recorded = f }) => ({
+        f,
+        key: "k1",
+        input: { body: defined(bookings.get(recorded)), key: recorded },
+      }),
+      checkpointsOf: () => [[stateBefore("book")]],
+      ofTests: { pairs: [], readsAfter: () => [] },
+    };
+    const load: Routes[string] = async ({ write }) => {
+      for (const each of [1, 2]) await write({ events: { id: each, left: 400 } });
+    };
+    const { obligations } = await catalogOf("races", { [LOAD_STATE]: load, book, book2: book }, { source });
+    expect(obligations).toMatchObject([{ request: "book", table: "events", why }]);
+  },
+);
 
 test("a field that was mistaken for a reference because it equalled an id is retried with its recorded value", async () => {
   const catalog = await racesOf(
@@ -413,7 +416,7 @@ test("a field that was mistaken for a reference because it equalled an id is ret
   expect(defined(catalog.recording).withOriginalIds).toEqual([]);
 });
 
-test("rows keep their recorded ids if a request uses a hard-coded id", async () => {
+test("the race search recreates rows with their recorded ids if a request uses a hard-coded id", async () => {
   const catalog = await racesOf(
     { order: creating("orders"), pay: closing("orders", 1) },
     post("order"),
@@ -475,7 +478,7 @@ test.each([
     ["book0", "book1"],
   ],
 ])(
-  "for events with %j tickets left, the bookings %j are searched in that order",
+  "for events with %j tickets left, the race search tests the booking requests %j, in that order",
   async (counts, expected) => {
     const catalog = await racesOf(
       { event, book },
@@ -508,7 +511,7 @@ const seed: Routes[string] = async ({ write }) => {
   for (let id = 1; id <= 8; id++) await write({ rows: { id, state: "open" } });
 };
 
-test("a second write to a route is searched if another route also changes its row", async () => {
+test("the second of two recorded requests to one route is also raced if another route changes its row", async () => {
   const cancel: Routes[string] = async ({ read, write }) => {
     await read("rows");
     await write({ rows: { id: 2, state: "cancelled" } });
@@ -523,7 +526,7 @@ test("a second write to a route is searched if another route also changes its ro
   expect(pairsIn(catalog)).toContain("seed, payA: cancel + payB");
 });
 
-test("the reads after a race include the changed row, even if that read was recorded eighth", async () => {
+test("the reads that verify a race include the one for the changed row, even if seven other reads were recorded first", async () => {
   const ids = [1, 2, 3, 4, 5, 6, 7, 8];
   const shows = Object.fromEntries(ids.map((id) => [`GET show/${id}/`, listing("rows")]));
   const catalog = await racesOf(
@@ -538,7 +541,7 @@ test("the reads after a race include the changed row, even if that read was reco
   expect(pair.reads.join()).toContain("GET show/8/");
 });
 
-test("chooseRepeats keeps a rare request even when a frequent one exceeds the budget", () => {
+test("chooseRepeats, limited to 200 recorded writes, keeps a rare route's write beside 2,000 of a frequent route", () => {
   const frequent = Array.from(
     { length: 2000 },
     (_, at) => [`a${at}`, { first: "a", isRead: false }] as const,
@@ -604,7 +607,7 @@ test("a field that is no longer treated as a reference to an earlier response is
   expect(await defined(received[0]).json()).toEqual({ seat: 7 });
 });
 
-test("a one-time write is sent during login only in plans without checkpoints", async () => {
+test("login setup also sends a write that works only once, unless the search sends the recorded requests in order itself", async () => {
   const [earlier, current] = [clientOf(ONCE), clientOf(ONCE)];
   await earlier.send("setup#1", LOG_IN, null);
   await current.send("setup#1", LOG_IN, { inOrder: true });

@@ -144,7 +144,7 @@ describe("outgoing calls made after the response", () => {
     expect(await causesOf(voting(trace, true))).toEqual(["lost-update: pages.votes"]);
   });
 
-  test("a batch with every request's data is not a race, but is still checked for partial failures", async () => {
+  test("an export that batches each request's data is not reported as a race, but is still checked for partial failures", async () => {
     expect(await causesOf(voting(exportName))).toEqual([]);
     expect((await catalogOf("partial-failures", voting(exportName))).ignoredTables).toEqual([]);
     expect((await catalogOf("partial-failures", voting(trace))).ignoredTables).toEqual(["POST /out"]);

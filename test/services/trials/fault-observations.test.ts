@@ -234,15 +234,18 @@ test.each([
   ["ch_71", true],
   ["word", false],
   ["own_5", false],
-])("a later call containing %s counts as referring to an earlier response: %s", (value, expected) => {
-  const calls = [
-    httpCall("/p", { body: { o: "own_5" }, answer: { value } }),
-    httpCall("/u", { body: { value } }),
-  ];
-  const trial = seen([sent("/p"), sent("/u")], { calls });
-  const [earlier, later] = new Variation(() => true).outcomeOf(trial).rows;
-  expect(refersToAnswer(defined(later), defined(earlier), trial)).toBe(expected);
-});
+])(
+  "whether a later call containing %s counts as using an id from an earlier response is %s",
+  (value, expected) => {
+    const calls = [
+      httpCall("/p", { body: { o: "own_5" }, answer: { value } }),
+      httpCall("/u", { body: { value } }),
+    ];
+    const trial = seen([sent("/p"), sent("/u")], { calls });
+    const [earlier, later] = new Variation(() => true).outcomeOf(trial).rows;
+    expect(refersToAnswer(defined(later), defined(earlier), trial)).toBe(expected);
+  },
+);
 
 test.each([
   [{ [OTHER_ROUTE_HEADER]: "1" }, [], "POST /q to out"],

@@ -55,7 +55,7 @@ test("every database write gets all fault kinds, but only the first gets SIGTERM
   ]);
 });
 
-test("in a transaction, only the commit gets durable-write faults, and the last write gets a deadlock", () => {
+test("in a transaction, faults that leave data stored are injected only at the commit, and a deadlock only at the last write", () => {
   expect(faultsOf("begin", "w a", "w b", "commit")).toEqual([
     "db w a #0: error lost-request",
     "db w b #0: error deadlock",
@@ -64,7 +64,7 @@ test("in a transaction, only the commit gets durable-write faults, and the last 
   expect(faultsOf("begin", "r a", "commit")).toEqual(["db r a #0: error lost-request"]);
 });
 
-test("a whole transaction in one call gets the faults of a durable write", () => {
+test("a single call that contains begin, update and commit gets the same faults as a committed write", () => {
   const sql = "begin; update a set n = 1; commit";
   expect(pointsIn(() => [made(sql, { writes: ["a"] })], [ROW])).toEqual([`db ${sql}: ${DURABLE} sigterm`]);
 });
@@ -88,7 +88,7 @@ test.each([
   [["w q out", "begin", "w a", "commit", "r a worker"], false],
   [["begin", "w a", "r b worker", "commit"], false],
   [["begin", "w a", "r a worker", "commit", "r a worker"], false],
-])("the call sequence %j gets a slow-worker fault: %s", (steps, isEarly) => {
+])("whether the calls %j get a fault that delays a background worker is %s", (steps, isEarly) => {
   expect(faultsOf(...steps).some((point) => point.includes("slow-worker"))).toBe(isEarly);
 });
 

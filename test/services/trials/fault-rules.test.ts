@@ -745,7 +745,7 @@ const CASES: readonly (readonly [string, RuleName | null, Story])[] = [
   ],
 ];
 
-test.each(CASES)('judge classifies "%s" as %s', (_, rule, story) => {
+test.each(CASES)('the outcome of a failed request, "%s", is judged under the rule %s', (_, rule, story) => {
   const verdict = judge(attemptOf(story));
   expect(verdict && [verdict.rule, verdict.isFailure]).toEqual(rule && [rule, rule in FAILURES]);
 });
@@ -786,7 +786,7 @@ test.each<[string, Story]>([
   ["rest-never-comes after a kill: b", { ...halfDone, fault: "sigterm" }],
   ["rest-never-comes after a failed call: b, c.n", { ...halfDone, whole: [a, ...number(99), b] }],
   ["paid-twice after a redelivery: POST /p", { whole: [pay], left: [payTwice], ...REPEAT, critical }],
-])('a partial failure is given the cause "%s"', (expected, story) => {
+])('a half-completed request is grouped under the cause "%s"', (expected, story) => {
   expect(cause(story)).toBe(expected);
 });
 

@@ -92,7 +92,7 @@ test("a job that counts its runs neither masks another job's partial failure nor
   expect(await rulesOfJobs("partial-failures", beside(service(MINUTE, guarded)))).toEqual([]);
 });
 
-test("the accept lists suppress a job's findings by the job's name", async () => {
+test("listing a background job's name under `accept` suppresses its race and partial-failure findings", async () => {
   const name = "job of api on a";
   const settings = { races: { accept: [`${name} + POST /a`] }, partialFailures: { accept: [name] } };
   expect(await rulesOfJobs("races", service(MINUTE, inTwoSteps), settings)).toEqual([]);

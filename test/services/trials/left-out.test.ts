@@ -215,7 +215,7 @@ describe("bookkeeping columns (versions and timestamps)", () => {
     expect(bookkeepingIn(samples)).toEqual(expected),
   );
 
-  test("mayKeepBooks flags a first timestamp or an increment by one as needing another sample", () => {
+  test("are suspected when a column gets its first timestamp or increases by exactly one", () => {
     const samples = [
       edit,
       sample({ y: null }, { y: NOW }),

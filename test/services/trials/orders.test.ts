@@ -124,8 +124,9 @@ describe("profileOf", () => {
     ["w a", "r a", true],
     ["w a", "w a", true],
     ["w a", "w b", false],
-  ])('a request with "%s" conflicts with one with "%s" (r = read, w = write): %s', (a, b, expected) =>
-    expect(conflict(profile([a]), profile([b]))).toBe(expected),
+  ])(
+    'whether a request with "%s" conflicts with one with "%s" (r = read, w = write) is %s',
+    (a, b, expected) => expect(conflict(profile([a]), profile([b]))).toBe(expected),
   );
 });
 
@@ -282,7 +283,7 @@ describe("choice of request pairs", () => {
     expect(await namesOf([caching], ["resource=1"])).toEqual(["a + a"]);
   });
 
-  test("a pair of requests from two users is marked private unless they target the same resource", async () => {
+  test("two users' requests are marked as private to each user only if they also use different values", async () => {
     const pairs = await pairsOf([edit], ["user=2,owner=2,values=1,amount=2", "user=2,owner=2", "user=2"], 2);
     expect(pairs.map(({ requests, isPrivate }) => [requests[1], isPrivate])).toEqual([
       ["a", undefined],
@@ -303,7 +304,7 @@ describe("choice of request pairs", () => {
     expect((await namesOf([edit, other])).includes("a + b")).toBe(isPaired);
   });
 
-  test("a pair uses the later request's setup, and restarts the service if either keeps in-memory state", async () => {
+  test("a pair gets the setup requests of its second request, and a service restart if that keeps in-memory state", async () => {
     const later = operation("b", ["w t"], { before: [edit.request], isRemembered: true });
     expect((await pairsOf([edit, later])).at(-1)).toMatchObject({
       requests: ["a", "b"],
@@ -330,7 +331,7 @@ describe("choice of request pairs", () => {
   });
 });
 
-test("enablersFor lists writes to the same resource first", () => {
+test("enablersFor, which lists writes that may make a rejected request succeed, puts those on the same resource first", () => {
   const one = (f: string, input: string | null, rest = {}) => ({
     request: requestOf(f, f, input),
     isRead: false,
@@ -351,8 +352,11 @@ test.each([
   [effectOn("of reads"), false],
   [effectOn("ignored"), false],
   [{ ...effectOn("a"), isTemporary: true }, false],
-])("storesMoreThan counts the effect %j as more than reads cause: %s", (effect, expected) => {
-  expect(storesMoreThan([{ effects: [effectOn("of reads")] }], { effects: [effect] }, isIgnored)).toBe(
-    expected,
-  );
-});
+])(
+  "whether the change %j counts as stored data, beyond what reads alone write, is %s",
+  (effect, expected) => {
+    expect(storesMoreThan([{ effects: [effectOn("of reads")] }], { effects: [effect] }, isIgnored)).toBe(
+      expected,
+    );
+  },
+);

@@ -169,7 +169,7 @@ test.each([
   ).toEqual(rules);
 });
 
-test("holdKindOf treats Redis EVAL and EVALSHA alike, and skips a NOSCRIPT reply", () => {
+test("Redis EVAL and EVALSHA count as the same pause point in a race, and a call that got NOSCRIPT as none", () => {
   const kinds = [
     ["EVAL lock:*", "OK"],
     ["EVALSHA lock:*", "OK"],
@@ -264,7 +264,7 @@ test("a second race is reported even if its outcome includes the damage of the f
   ]);
 });
 
-test("two requests that both pass a one-time check give a single both-accepted finding", async () => {
+test("two racing requests that both get 200, where one should get 409, give exactly one finding", async () => {
   const inTurn: Script["inTurn"] = (count, { order }) => ({
     ...stored(Math.sign(count), Math.sign(count)),
     answers: seen(order.kind === "sequence" && order.requests[0] === 1 ? [409, 200] : [200, 409], []).answers,
@@ -332,13 +332,16 @@ test.each<[string, Partial<Observation>]>([
   ["meets a rate limit", { answers: [answer(200), answer(429)] }],
   ["hangs", { answers: [answer(200), { ...answer(0), isTimedOut: true }] }],
   ["crashes", { crash: "ended" }],
-])("a pair is untested if its sequential run %s", async (_, seenInTurn) => {
-  expect(await tried({ inTurn: () => seenInTurn, race: () => null })).toEqual({
-    orderCount: 0,
-    isUntested: true,
-    suspect: null,
-  });
-});
+])(
+  "two requests are reported as untested, not raced, if running them one after the other %s",
+  async (_, seenInTurn) => {
+    expect(await tried({ inTurn: () => seenInTurn, race: () => null })).toEqual({
+      orderCount: 0,
+      isUntested: true,
+      suspect: null,
+    });
+  },
+);
 
 test("a pair is untested if its requests never overlap", async () => {
   expect(await tried({ inTurn: counts, race: () => ({ isAsOrdered: false }) })).toEqual({
@@ -348,7 +351,7 @@ test("a pair is untested if its requests never overlap", async () => {
   });
 });
 
-test("a burst of requests is tried only if the pair has not already failed", async () => {
+test("the race search adds a burst of requests only if two concurrent requests showed no failure", async () => {
   const calls = [WRITE, ...stepsOf("A#1").map((each) => ({ ...each, transaction: "1" }))];
   const inTurn: Script["inTurn"] = (count) => ({ ...stored(count, Math.sign(count)), calls });
   const countWith = async (race: Script["race"]) => (await tried({ inTurn, race }, true, true)).orderCount;

@@ -34,7 +34,7 @@ describe("a quota in an expiring key", () => {
   );
 
   test.each([1, 3, 100])(
-    "of %i passes if it is atomic, and the requests that use it up are sent only once",
+    "of %i is not reported if updated atomically, and the search does not use it up again for each trial",
     async (limit) => {
       const { rules, log } = await search("races", quota(limit, "atomic"));
       expect(rules).toEqual([]);
@@ -52,7 +52,7 @@ test.each([
   { isAtomic: false, rules: ["both-accepted"] },
   { isAtomic: true, rules: [] },
 ])(
-  "a booking with a fixed body is raced against one with another name (atomic: $isAtomic)",
+  "the race search changes the name in a fixed request body to find a double booking (atomic update: $isAtomic)",
   async ({ isAtomic, rules }) => {
     const routes: Routes = {
       async [SETUP]({ write }) {
@@ -100,7 +100,7 @@ describe("concurrent reads by two users", () => {
     },
   );
 
-  test("get no extra request pair if the data is public", async () => {
+  test("are not raced to look for a data leak if the data is public", async () => {
     const { pairs } = await catalogOf("races", notes("public"), { source: twoUsers(false) });
     expect(pairs.filter(({ pair }) => pair.requests[0].startsWith("GET"))).toHaveLength(1);
   });

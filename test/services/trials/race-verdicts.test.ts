@@ -429,15 +429,18 @@ test.each<[RuleName | null, string, Observation, Case]>([
 test.each([
   ["Zork", "Blip"],
   ["Blip", "Zork"],
-])("a both-accepted finding names the table that is written first: %s", (...tables) => {
-  const rows = (id: number): Effect[] => [added("Blip", { id }), added("Zork", { id })];
-  const calls = [WRITE, ...tables.map((table) => call("A#1", "insert", { writes: [table.toLowerCase()] }))];
-  const race = seen([200, 200], [...rows(1), ...rows(2)], { calls });
-  expect(suspectOf(race, { orders: [seen([200, 409], rows(1))] })?.verdict).toMatchObject({
-    kind: "both-accepted",
-    difference: { table: tables[0], got: "2" },
-  });
-});
+])(
+  "when two racing requests both wrongly succeed, the finding names the table written first: %s",
+  (...tables) => {
+    const rows = (id: number): Effect[] => [added("Blip", { id }), added("Zork", { id })];
+    const calls = [WRITE, ...tables.map((table) => call("A#1", "insert", { writes: [table.toLowerCase()] }))];
+    const race = seen([200, 200], [...rows(1), ...rows(2)], { calls });
+    expect(suspectOf(race, { orders: [seen([200, 409], rows(1))] })?.verdict).toMatchObject({
+      kind: "both-accepted",
+      difference: { table: tables[0], got: "2" },
+    });
+  },
+);
 
 test("races.md lists every race rule in order, with its severity", () => {
   const manual = readFileSync(new URL("../../../docs/reference/races.md", import.meta.url), "utf8");

@@ -31,6 +31,6 @@ test("the HTML report embeds only the linked manual section, with its code escap
 });
 
 test.each(["Both sent {}.", `${PREFIX}/races.md#unknown`, `${PREFIX}/cli.md#run`])(
-  "the HTML report embeds no manual section for the note %s",
+  "the HTML report embeds no documentation for a note that links to no known rule: %s",
   (note) => expect(ruleSectionHtml(note)).toBeNull(),
 );

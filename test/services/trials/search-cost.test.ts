@@ -196,9 +196,12 @@ describe("prioritization of request pairs", () => {
     ["has a lock", [locked, write("a")], 1],
     ["reads after its write", [write("a"), read("a")], 0],
     ["reads something else", [read("b"), write("a")], 0],
-  ])("exposureOf scores the race risk of a request that %s", (_, calls, exposure) => {
-    expect(exposureOf({ ...other, calls }, other)).toBe(exposure);
-  });
+  ])(
+    "exposureOf rates a request by how likely its read is to be outdated by a race: one that %s",
+    (_, calls, exposure) => {
+      expect(exposureOf({ ...other, calls }, other)).toBe(exposure);
+    },
+  );
 
   test("a read-then-write request is searched before one with two writes", async () => {
     const catalog = await catalogOf("races", { "POST /b": defined(twoSteps["POST /a"]), ...counter });

@@ -147,7 +147,7 @@ describe("the partial-failure search", () => {
     { call: "that it does without", isNeeded: false, critical: [], isExact: false },
     { call: "that the machine file names", isNeeded: false, critical: ["POST /x"], isExact: true },
   ])(
-    "an outgoing call with a quantity $call is treated as a payment: $isExact",
+    "whether an outgoing call with an amount $call is checked like a payment is $isExact",
     async ({ isNeeded, critical, isExact }) => {
       async function order({ write, post, body }: Handling): Promise<void> {
         await post("/x", { n: 5 }).catch((error: unknown) => {

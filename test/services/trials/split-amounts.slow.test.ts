@@ -95,7 +95,7 @@ test("a counter next to a row with a quantity of 1 is not mistaken for a balance
   expect(await rulesOf([counter, ledger], 1)).toEqual(["leftover"]);
 });
 
-test("a ledger that many routes write is not mistaken for a log", async () => {
+test("a lost ledger row is still reported as a partial transfer when four routes write to the ledger", async () => {
   expect(await rulesOf([debit, ledger], 5, 4)).toContain("amounts-in-part");
 });
 

@@ -49,7 +49,7 @@ test("Snapshot reports each change once, and describes a removed row by its old 
   ]);
 });
 
-test("undoSteps has one entry for each duplicate of a row", () => {
+test("undoSteps lists a row twice if two identical rows were added or removed", () => {
   const snapshot = new Snapshot();
   snapshot.places.set("p", rows("t", "a", "a"));
   snapshot.update("p", rows("t", "b", "b"));

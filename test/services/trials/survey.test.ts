@@ -42,7 +42,7 @@ describe("probing each route before a search", () => {
     expect([...refused].map(([f, answer]) => [f, answer?.status])).toEqual([["POST /d", 403]]);
   });
 
-  test("retries a request that had no effect after the request that it depends on", async () => {
+  test("retries a request that changed nothing, this time after the request that creates its data", async () => {
     const { states } = await surveyed({
       "POST /b": adding("b"),
       "POST /a": adding("a"),
@@ -122,16 +122,19 @@ describe("probing each route before a search", () => {
     [1000, "b", 3000],
     [5000, "b", 12_000],
     [1000, "ignored", 0],
-  ])('for background work after %i ms on the table "%s", waits %i ms', async (ms, table, settleMs) => {
-    const { of, runner } = await surveyed({
-      async "POST /a"({ write, after, body }) {
-        await write({ a: body });
-        after(ms, () => write({ [table]: body }));
-      },
-    });
-    expect([of("POST /a").settleMs, runner.setupSettleMs]).toEqual([settleMs, settleMs]);
-    expect([...of("POST /a").writes]).toEqual(settleMs > 0 ? ["a", "b"] : ["a"]);
-  });
+  ])(
+    'on seeing a background write after %i ms to the table "%s", waits %i ms after each later request',
+    async (ms, table, settleMs) => {
+      const { of, runner } = await surveyed({
+        async "POST /a"({ write, after, body }) {
+          await write({ a: body });
+          after(ms, () => write({ [table]: body }));
+        },
+      });
+      expect([of("POST /a").settleMs, runner.setupSettleMs]).toEqual([settleMs, settleMs]);
+      expect([...of("POST /a").writes]).toEqual(settleMs > 0 ? ["a", "b"] : ["a"]);
+    },
+  );
 
   test("waits for a job that only changes a status", async () => {
     const { of } = await surveyed({

@@ -98,7 +98,7 @@ test.each([
   [400, false],
   [{ error: "no" }, false],
   [{ name: "a", error: "of a job" }, true],
-])("the response %j counts as accepted: %s", async (result, isAccepted) => {
+])("whether a search treats the response %j as a success is %s", async (result, isAccepted) => {
   const { observe } = await opened({ "POST /a": () => Promise.resolve(result) });
   expect((await observe([ADD])).answers[0]).toMatchObject({ isAccepted, tookMs: 2, isTimedOut: false });
 });
@@ -147,7 +147,7 @@ test("OpenTrial.stepThrough returns the state after each write", async () => {
   expect(steps.map(({ effects }) => effects.map(({ row }) => row["state"]))).toEqual([["open"], ["done"]]);
 });
 
-test("values regenerated after a restart are mapped back to their original values", async () => {
+test("a token that changes when the service restarts is reported with its original value, so that trials stay comparable", async () => {
   let startCount = 0;
   const { runner, observe } = await opened({
     "POST /b": ({ write }) => write({ b: { token: `token-of-start-${++startCount}` } }),
@@ -184,7 +184,7 @@ test("TrialRunner.open rejects if the service never listens", async () => {
   );
 });
 
-test("inSecondAfter delays an attempt to the next clock second after the setup or after now", async () => {
+test("the inSecondAfter option starts a trial only once the clock has moved into a new second", async () => {
   const { runner, observe } = await opened({
     ...ROUTES,
     "GET /a": ({ nowMs }) => Promise.resolve([Math.floor(nowMs() / 1000)]),

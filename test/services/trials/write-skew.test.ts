@@ -120,7 +120,7 @@ test.each([
   [["invoices", "lines"], ["other-state: invoices.total"]],
   [["lines"], []],
 ])(
-  "an invoice total that misses a line, with a read of %j, gives the failures %j",
+  "a race that leaves an invoice total wrong is reported only if the total is read: reading %j gives %j",
   async (tables, failures) => {
     const { causes } = await racesOf({ ...INVOICES, "GET /invoice": listing(...tables) });
     expect(causes).toEqual(failures);

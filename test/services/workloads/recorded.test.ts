@@ -566,7 +566,7 @@ describe("a transfer that is confirmed with an email and a password", () => {
   });
 });
 
-test("a password change and the deletion of the own account are kept for the race search", async () => {
+test("recorded requests that change the password or delete the account are set apart from the ordinary workload", async () => {
   const account = { email: "ida@bank.test", password: "Wq4-long-secret" };
   const token = "c2Vzc2lvbi1vZi1pZGEtMDAx77";
   const session = { headers: { authorization: `Bearer ${token}` } };

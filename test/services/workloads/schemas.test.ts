@@ -156,7 +156,7 @@ describe("a response", () => {
     expect([described(schema).fits({}), described(schema, "3.0.3").fits({})]).toEqual([true, true]);
   });
 
-  test("may lack a field that another part marks as writeOnly, further down", () => {
+  test("may omit a nested required field that another allOf branch marks as writeOnly", () => {
     const allOf = [ref("Account"), needs("password")].map((items) => ({ properties: { users: { items } } }));
     expect(described({ allOf }).fits({ users: [{}] })).toBe(true);
   });

@@ -277,7 +277,7 @@ describe("lost writes", () => {
     },
   );
 
-  test("include a write that a new primary's delete discards without having received it", async () => {
+  test("include a write that only the partitioned old primary has, when the new primary deletes the key", async () => {
     const base = planWith("async-primary", {
       measure: true,
       cluster: { leader: "n1" },
@@ -451,7 +451,7 @@ describe("cost", () => {
     await expectMeasures({ ...writes({}), policy: LOCAL }, { messages: [4, 0.1] });
   });
 
-  test("a value crosses the network twice, and is synced three times", async () => {
+  test("a write to three replicas measures twice its size in network bytes, and three disk syncs", async () => {
     const plan = writes({ valueLength: 10_000 }, { cluster: { durability: "journal" } });
     await expectMeasures(plan, { bytes: [20_000, 500], syncs: [3, 0.2], records: 3, "records-peak": 3 });
   });
@@ -628,7 +628,7 @@ describe("an origin database behind the cache", () => {
     },
   );
 
-  test("gets no query behind a warm cache, and one for each key that was left cold", async () => {
+  test("gets no query if all keys start out cached, and one for each key that does not", async () => {
     const workload = { keys: 8 };
     await expectMeasures(originPlan(10, { workload, application: { warm: true } }), {
       "hit-ratio": 1,

@@ -156,7 +156,7 @@ describe("measures", () => {
     expect(measured("stale-age-max", fresh)).toBe(0);
   });
 
-  test("lost writes are counted over the keys that were read at the end", () => {
+  test("lost-writes is 1/2 if one of the two keys read at the end is missing, ignoring a third that was never read", () => {
     const lines = [
       "c1 set a 0..10 key=k1",
       "c1 set b 20..30 key=k2",

@@ -54,7 +54,7 @@ test("a backlog of 20 queries from a spike drains at five a second, unless clien
   );
 });
 
-test("a harmless later rate change does not hide a slow recovery", async () => {
+test("time-to-recover is still measured as 4 s when the request rate rises slightly later in the run", async () => {
   const rate = [{ rate: 5 }, { at: "15s", rate: 6 }];
   expect(await secondsToRecover({ faults: STALL, workload: { rate } })).toBeCloseTo(4, 0);
 });

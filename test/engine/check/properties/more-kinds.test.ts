@@ -37,7 +37,7 @@ test("histories of a correct cache, including touch operations, have no violatio
   );
 });
 
-test("a hit that is moved past its value's expiry is reported as an expired hit", () => {
+test("delaying a successful read in a correct history until after the value's expiry gives one no-expired-hit violation", () => {
   let noticed = 0;
   fc.assert(
     fc.property(genuineKinds, fc.nat(20), (history, pick) => {

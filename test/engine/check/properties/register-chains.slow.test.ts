@@ -61,7 +61,7 @@ test("histories of a correct cas-register have no violation", () => {
   expect(counts.wrong).toBe(0);
 });
 
-test("a cas-register counterexample is a violation on its own", () => {
+test("the operations cited for a compare-and-set register violation are not linearizable even when checked alone", () => {
   let count = 0;
   const property = fc.property(anyHistory(8, false), (operations) => {
     const [finding] = check(operations, 0).findings;

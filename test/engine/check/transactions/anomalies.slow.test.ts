@@ -68,19 +68,22 @@ test.each([
   ["G2-item", "repeatable-read", ["a& r x nil, w y 1", "b& r y nil, w x 1"]],
   ["G-single-item-process", "strong-session-consistent-view", ["a append x 1", "a& r x nil", "b& r x [1]"]],
   ["G-single-item-realtime", "strong-consistent-view", ["a append x 1", "b r x nil"]],
-])("the anomaly %s violates %s: %j", async (anomaly, level, lines) => {
-  const { anomalies, findings } = await judge(lines);
-  expect(Object.keys(anomalies)).toContain(anomaly);
-  const finding = findings.find((each) => each.anomaly === anomaly);
-  expect(finding).toMatchObject({ breaks: level, isForbidden: true });
-  for (const { steps } of finding?.cycles ?? []) {
-    // A cycle goes around, and says why at each step.
-    steps.forEach(({ to, reason }, place) => {
-      expect(to).toBe(steps[(place + 1) % steps.length]?.from);
-      expect(reason).toMatch(/T\d/);
-    });
-  }
-});
+])(
+  "the anomaly %s is found, and breaks the isolation level %s, in the history %j",
+  async (anomaly, level, lines) => {
+    const { anomalies, findings } = await judge(lines);
+    expect(Object.keys(anomalies)).toContain(anomaly);
+    const finding = findings.find((each) => each.anomaly === anomaly);
+    expect(finding).toMatchObject({ breaks: level, isForbidden: true });
+    for (const { steps } of finding?.cycles ?? []) {
+      // A cycle goes around, and says why at each step.
+      steps.forEach(({ to, reason }, place) => {
+        expect(to).toBe(steps[(place + 1) % steps.length]?.from);
+        expect(reason).toMatch(/T\d/);
+      });
+    }
+  },
+);
 
 test.each([
   ["reads of a transaction that never heard back", ["a append x 1", "b? r x nil"]],

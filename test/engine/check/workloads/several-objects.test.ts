@@ -17,10 +17,13 @@ test.each([
   ["have another total", ["read -> {0 60, 1 40}", "read -> {0 55, 1 40}"], { "wrong-total": 1 }],
   ["lack one", ["read -> {0 60, 1 40}", "read -> {0 100, 1 nil}"], { "missing-balance": 1 }],
   ["have a new one", ["read -> {0 60, 1 40}", "read -> {0 60, 1 40, 2 0}"], { "unexpected-account": 1 }],
-])("the bank checker gives the expected anomalies for balances that %s", async (_, calls, anomalies) => {
-  const verdict = Object.keys(anomalies).length === 0 ? "valid" : "violation";
-  expect(await judge(sequence(...calls))).toEqual({ verdict, anomalies });
-});
+])(
+  "the bank checker reports an anomaly only if the total or the set of accounts changes: balances that %s",
+  async (_, calls, anomalies) => {
+    const verdict = Object.keys(anomalies).length === 0 ? "valid" : "violation";
+    expect(await judge(sequence(...calls))).toEqual({ verdict, anomalies });
+  },
+);
 
 test("bank balances that do not sum to --initial are a violation, but give the verdict unknown under read committed", async () => {
   const text = sequence(

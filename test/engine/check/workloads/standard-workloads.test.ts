@@ -175,7 +175,7 @@ describe("limits of a verdict", () => {
     expect(await judge(ended("fail", call) + ended("info", call))).toMatchObject({ verdict: "unknown" });
   });
 
-  test("a read of a value that was written twice is checked by a search", async () => {
+  test("a stale read is still detected when its value was written twice", async () => {
     const twice = sequence("txn [[:w :x 1]]", "txn [[:w :x 1]]", "txn [[:w :x 2]]");
     expect(await judge(twice + sequence("txn [[:r :x nil]] -> [[:r :x 1]]"))).toMatchObject({
       levels: { "strict-serializable": "invalid", serializable: "unknown" },

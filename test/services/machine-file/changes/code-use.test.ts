@@ -29,7 +29,7 @@ function started() {
   return { use, process, run, send };
 }
 
-test("code is attributed to an operation until the next request, except while requests overlap", () => {
+test("code coverage credits a function to the latest request, but to none while two requests overlap", () => {
   const { use, run, send } = started();
   send("A")();
   run("a", "login", "job");
