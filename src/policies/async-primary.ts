@@ -69,6 +69,7 @@ export const asyncPrimary: Policy = {
     // Recovery waits for health checks, which move the primary role twice: away from the unresponsive node, and later back to it.
     recoveryMs: ({ timing, health }) => (1 + health.healthyAfter) * timing.healthMs,
     ownersLost: () => 0,
+    replicasNeeded: () => ({ read: 1, write: 1 }),
     needs: "primary",
   },
   roundTrips: { get: 1, set: 1, delete: 1, touch: 1, fill: 1, compareAndSet: 1, asked: 1 },

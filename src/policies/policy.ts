@@ -51,6 +51,8 @@ export interface FaultBudget {
    * whose disk is lost or damaged count: if more are down or cut off, operations wait and nothing is lost.
    */
   ownersLost(replication: number, parameters?: PolicyParameters): number;
+  /** How many replicas, whichever they are, must be up for reads and for writes. Default: all but `ownersLost`. */
+  replicasNeeded?(replication: number, parameters: PolicyParameters): { read: number; write: number };
   /**
    * The share of messages that the network may lose. Up to this share, and without other faults, operations succeed within a
    * second and replicas converge within seconds. Default: any share. The results of successful operations do not depend on it.

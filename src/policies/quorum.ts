@@ -81,6 +81,7 @@ export const quorum: Policy = {
     clockBounds: tombstoneClockBounds,
     // No failover is needed, because any quorum can serve immediately.
     recoveryMs: () => 0,
+    replicasNeeded: (count, { read = majorityOf(count), write = majorityOf(count) }) => ({ read, write }),
     ownersLost: (replication, parameters = {}) => {
       const usual = majorityOf(replication);
       const { read = usual, write = usual } = parameters;

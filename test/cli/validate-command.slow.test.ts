@@ -16,7 +16,7 @@ describe("validate", () => {
   test.runIf(isFull)("prints the same results with one worker and with two", async () => {
     const one = await cli(["validate", "placement", "quorums", "--json", "--workers", "1"]);
     const two = await cli(["validate", "placement", "quorums", "--json", "--workers", "2"]);
-    expect(JSON.parse(one.stdout)).toHaveLength(9);
+    expect(JSON.parse(one.stdout)).toHaveLength(12);
     expect(two.stdout).toBe(one.stdout);
   });
 

@@ -36,6 +36,7 @@ const policySchema = z.looseObject({
   faultBudget: z.looseObject({
     summary: z.string().min(1).max(1000),
     ownersLost: aFunction,
+    replicasNeeded: aFunction.optional(),
     recoveryMs: aFunction.optional(),
     changeMs: aFunction.optional(),
     clockBounds: aFunction.optional(),

@@ -68,11 +68,7 @@ export async function measureRates(
           }
         }
         for (const { cluster, all } of series) {
-          const [low, real, high] = [0.25, 0.5, 0.75].map((share) => quantile(all, share)) as [
-            number,
-            number,
-            number,
-          ];
+          const [low, real, high] = [quantile(all, 0.25), quantile(all, 0.5), quantile(all, 0.75)];
           rates.push({ condition, policy: cluster.policy, real, low, high });
         }
       }

@@ -46,15 +46,10 @@ export async function fitOneWayUs(
 ): Promise<number> {
   const secondsAt = async (oneWayUs: number): Promise<number> => {
     let seconds = 0;
-    for (const { load } of computer.light)
-      seconds +=
-        1 /
-        (await predict(
-          system,
-          REFERENCE_POLICY,
-          { nodes: 3, hasJournal: false, ...load },
-          { ...computer, oneWayUs },
-        ));
+    for (const { load } of computer.light) {
+      const condition = { nodes: 3, hasJournal: false, ...load };
+      seconds += 1 / (await predict(system, REFERENCE_POLICY, condition, { ...computer, oneWayUs }));
+    }
     return seconds;
   };
   const [short, long] = TRIED_US;

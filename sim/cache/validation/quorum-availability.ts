@@ -2,6 +2,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
+import { overlapShare } from "../../experiments/study/yearly.ts";
 import { type Comparison, judged } from "./comparison.ts";
 import { quietPlan } from "./quiet-plan.ts";
 
@@ -28,10 +29,19 @@ export async function validateAvailability(system: System): Promise<Comparison[]
       const isAvailable = await canWrite(system, nodes, failed);
       if (!isAvailable) ours += probability(nodes, failed);
     }
-    // Allow a difference of 0.5%, because the published figures have only three significant digits.
-    const interval = { low: ours * 0.995, high: ours * 1.005 };
-    const what = `no majority of ${nodes}, nodes failing with p = .01`;
-    findings.push(judged({ table: "quorums", what, published, ours, interval, by: "cache" }));
+    const compared = (what: string, share: number, by: Comparison["by"]): Comparison => {
+      // Allow a difference of 0.5%, because the published figures have only three significant digits.
+      const interval = { low: share * 0.995, high: share * 1.005 };
+      return judged({ table: "quorums", what, published, ours: share, interval, by });
+    };
+    // A study computes the same figure from the quorums that the policy declares.
+    const { faultBudget } = system.policies.find(({ name }) => name === "quorum") ?? {};
+    const needed = faultBudget?.replicasNeeded?.(nodes, {}).write ?? 0;
+    const overlap = overlapShare(nodes, nodes - needed, FAILURE);
+    findings.push(
+      compared(`no majority of ${nodes}, nodes failing with p = .01`, ours, "cache"),
+      compared(`overlapping failures of ${nodes} in a study's year`, overlap, "simulation"),
+    );
   }
   return findings;
 }

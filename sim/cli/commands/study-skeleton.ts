@@ -12,9 +12,8 @@ measures: [availability, lost-writes] # besides those that are plotted
 scenario:
   cluster: { machines: 3 }
   network: { latency: { kind: lognormal, median: 100us, p99: 300us } }
-  # Assumed costs do not rank policies by throughput. For that, run this and write "cpu: { calibration: costs.json }":
+  # CPU costs come from the shipped calibration. For your machines, run this and write "cpu: { calibration: costs.json }":
   #   npx cache-sim calibrate --cpu costs.json --policy abd --policy paxos --policy multi-paxos
-  cpu: { operation: 15us, message: 5us, kilobyte: 10us }
   workload: { clients: 3, operations: 20, keys: 20, mix: { get: 1, set: 1 }, begins: 2s, warmUp: 400ms }
 # Each point changes some fields of the scenario. "npx cache-sim explore --measures" lists what can be plotted.
 sweeps:

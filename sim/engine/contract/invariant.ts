@@ -211,6 +211,7 @@ export interface RunRecord extends Partial<ProgramReports> {
   readonly owners: (key: string) => readonly string[] | null;
   /** How many of a key's owners may be unreachable while operations on the other machines still succeed. Default: 0. */
   readonly ownersLost?: number | undefined;
+  readonly replicasNeeded?: { readonly read: number; readonly write: number } | undefined;
   /** How the system measures deadlines. Omitted if each deadline counts from its call. */
   readonly recovery?: Recovery | undefined;
   /** @deprecated The failover time that the system under test declares. No check reads it. */

@@ -251,6 +251,8 @@ export interface SubjectGuarantees {
     readonly failoverMs?: number;
     /** How many replicas of a key may be out of reach while operations on the other machines still succeed. Default: 0. */
     readonly ownersLost?: (replication: number, parameters?: SubjectParameters) => number;
+    /** How many replicas, whichever they are, must be up for reads and for writes. Default: all but `ownersLost`. */
+    replicasNeeded?(replication: number, parameters: SubjectParameters): { read: number; write: number };
   };
   /** The maximum number of round trips that each operation needs in the absence of faults. Default: unknown. */
   readonly roundTrips?: RoundTrips | undefined;

@@ -31,7 +31,7 @@ export function createRecordingReader(): RecordingReader {
 
   function calibrated(scenario: Scenario, file: string, policies: readonly string[]): Scenario {
     const { cpu } = scenario;
-    if (cpu?.calibration === undefined) return scenario;
+    if (cpu?.calibration === undefined || cpu.calibration.isDefault) return scenario;
     const path = besideFile(file, cpu.calibration.file);
     const loaded = memoized(calibrations, path, () => readCalibration(path));
     if (!loaded.ok)

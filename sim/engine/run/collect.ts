@@ -110,6 +110,8 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
   const history = phases.performed?.history ?? clients.history();
   const { hits, steps, leadership } = simulation.observed;
   const missedFaults = missedFaultsOf(simulation);
+  const parameters =
+    system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees?.parameters)?.parameters;
   return {
     plan: simulation.budget.settled(
       withLeadersNamed(phases.performed?.plan ?? extendedPlan(simulation, phases), simulation),
@@ -138,11 +140,8 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     ...(phases.times !== undefined && { progress: { demanded: clients.demanded(), ...quorum } }),
     owners: (key) =>
       memoized(ownersByKey, key, () => system.owners(key, made, latestMembers(machines)?.names)),
-    ownersLost: guarantees?.faultBudget?.ownersLost?.(
-      plan.cluster.replication,
-      system.parametersOf?.(plan) ?? parseSubject(plan.policy, guarantees.parameters)?.parameters,
-    ),
-    clockBounds: system.clockBoundsOf?.(plan),
+    ownersLost: guarantees?.faultBudget?.ownersLost?.(plan.cluster.replication, parameters),
+    replicasNeeded: guarantees?.faultBudget?.replicasNeeded?.(plan.cluster.replication, parameters ?? {}),
     recovery: system.recoveryOf?.(plan),
     failoverMs: guarantees?.faultBudget?.failoverMs,
     roundTrips: guarantees?.roundTrips,

@@ -1,7 +1,7 @@
 /** Client calls in a performance measurement. They may overlap, and they cross the network if the client has no running machine. */
 import type { RunRecord } from "../contract/invariant.ts";
 import type { Plan, PlanOperation } from "../contract/plan.ts";
-import { memoized, sumOf } from "../kernel/collections.ts";
+import { memoized } from "../kernel/collections.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { WORLD_LANE } from "../kernel/kernel.ts";
 import { latencySampler } from "../world/network/latency.ts";
@@ -20,7 +20,8 @@ export interface Measuring {
   readonly areClientsEmbedded: boolean;
 }
 
-type ClientRegion = Plan["clients"][number]["region"];
+type Caller = { readonly home: string } & Pick<Plan["clients"][number], "region">;
+type Way = "request" | "response";
 
 const NO_RESPONSE: OperationAnswer = { result: "indeterminate", error: "deadline" };
 
@@ -39,61 +40,45 @@ export function createMeasuredCalls(
   const at = (atUs: number, work: () => void): void =>
     void kernel.schedule(atUs, kernel.cause.hash, WORLD_LANE, kernel.cause, work);
 
-  /** The latencies of a request and its response. Network faults lie between machines, so they spare a region without any. */
-  function legsUs(
-    home: string,
-    region: ClientRegion,
-    machine: string,
-    out = 0.5,
-    back = 0.5,
-  ): [number, number] {
+  /** The latency of a request or a response. Network faults lie between machines, so they spare a region without any. */
+  function latencyUs({ home, region }: Caller, machine: string, way: Way, quantile = 0.5): number {
     const model = region?.latencies[world.places.zoneOf(machine) ?? ""];
-    if (model !== undefined) {
-      const sampleMs = latencySampler(model);
-      return [Math.round(1000 * sampleMs(out)), Math.round(1000 * sampleMs(back))];
-    }
-    const { network } = world;
-    return [
-      network.latencyUs(world.machine(home), machine, out),
-      network.latencyUs(world.machine(machine), home, back),
-    ];
+    if (model !== undefined) return Math.round(1000 * latencySampler(model)(quantile));
+    const [from, to] = way === "request" ? [home, machine] : [machine, home];
+    return world.network.latencyUs(world.machine(from), to, quantile);
   }
 
   /** The reachable machine with the shortest round trip, or null. Ties go to `home`, and then to the next machine after it. */
-  function nearestTo(home: string, region: ClientRegion): string | null {
+  function nearestTo(caller: Caller): string | null {
     const { machines } = plan.cluster;
-    const place = machines.indexOf(home);
-    const first = region === undefined ? place + 1 : place;
+    const place = machines.indexOf(caller.home);
+    const first = caller.region === undefined ? place + 1 : place;
     let [nearest, nearestUs]: [string | null, number] = [null, Infinity];
     for (const machine of [...machines.slice(first), ...machines.slice(0, place)]) {
       const roundTripUs = world.machine(machine).isUp
-        ? sumOf(legsUs(home, region, machine), (us) => us)
+        ? latencyUs(caller, machine, "request") + latencyUs(caller, machine, "response")
         : Infinity;
       if (roundTripUs < nearestUs) [nearest, nearestUs] = [machine, roundTripUs];
     }
     return nearest;
   }
 
-  function callRemotely(planned: PlanOperation, home: string, session: string, done: OnEnd): void {
+  function callRemotely(planned: PlanOperation, caller: Caller, session: string, done: OnEnd): void {
     const dueUs = kernel.nowUs;
     const givesUpUs = dueUs + calls.grantedUs(planned) + CLIENT_PATIENCE_MS * 1000;
-    const region = regions.get(planned.client);
-    const machine = nearestTo(home, region);
+    const { home, region } = caller;
+    const machine = nearestTo(caller);
     const own = draw.at(planned.id);
-    const legsNowUs = (): [number, number] =>
-      machine === null
-        ? [0, 0]
-        : legsUs(home, region, machine, own.uniform("request"), own.uniform("response"));
+    const delayUs = (way: Way): number =>
+      machine === null ? 0 : latencyUs(caller, machine, way, own.uniform(way));
     function respond(answer: OperationAnswer, recorded: RecordedOperation): void {
-      const [, backUs] = legsNowUs();
-      const receivedUs = Math.min(kernel.nowUs + backUs, givesUpUs);
+      const receivedUs = Math.min(kernel.nowUs + delayUs("response"), givesUpUs);
       recorded.remote = { home, dueUs, receivedUs, ...(region && { region: region.name }) };
       at(Math.max(kernel.nowUs, receivedUs), () =>
         done(receivedUs < givesUpUs ? answer : NO_RESPONSE, recorded),
       );
     }
-    const [outUs] = legsNowUs();
-    at(dueUs + outUs, () => calls.dispatch(null, planned, respond, machine, session));
+    at(dueUs + delayUs("request"), () => calls.dispatch(null, planned, respond, machine, session));
   }
 
   return (planned, done) => {
@@ -111,7 +96,7 @@ export function createMeasuredCalls(
     const machine = calls.chooseMachine(client);
     const isLocal = machine === home && regions.get(client) === undefined;
     if (isLocal || !areClientsEmbedded) calls.dispatch(null, planned, end, machine, session);
-    else callRemotely(planned, home, session, end);
+    else callRemotely(planned, { home, region: regions.get(client) }, session, end);
   };
 }
 

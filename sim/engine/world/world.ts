@@ -15,7 +15,7 @@ import type { LatencyModel } from "./network/latency.ts";
 import { type CrashOptions, Machine, type MachineObserver } from "./machines/machine.ts";
 import { type CreateProcessor, createProcessor } from "./machines/processor.ts";
 import { Network, type NetworkOptions } from "./network/network.ts";
-import { createPlaces, type Places } from "./network/places.ts";
+import type { Places } from "./network/places.ts";
 import { Moments } from "./moments.ts";
 import { PRESENT } from "./machines/release.ts";
 import { Routes } from "./network/routes.ts";
@@ -149,7 +149,7 @@ export function createWorld(
   const byId = new Map(machines.map((machine) => [machine.id, machine]));
   const routes = new Routes(kernel, machines, networkOptions, longJourneyMs);
   const journeys = createJourneys(networkOptions, kindOf, ownKindOf);
-  const places = createPlaces(ids, networkOptions.zones);
+  const { places } = routes;
   const outOfUse = new Set(unused);
   let worldSockets: WorldSockets | null = null;
   const network: Network = new Network(kernel, routes, journeys, describeFrame, kindOf, moments, ownKindOf);

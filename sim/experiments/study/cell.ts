@@ -22,10 +22,11 @@ import {
   type Registry,
 } from "../../engine/registry/registry.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { capacityOf, withOtherSpeeds } from "./model-error.ts";
 import { type Promised, promisedBy } from "./promised.ts";
 import { type RegionSamples, samplesByRegion } from "./regions.ts";
 import { type RunTail, endingOf } from "./short-run.ts";
-import { memoized } from "../../engine/kernel/collections.ts";
+import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
 import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import { usualNames } from "../../engine/contract/invariant.ts";
@@ -38,6 +39,8 @@ export interface CellTask {
   readonly firstSeed: number;
   readonly lastSeed: number;
   readonly measures: readonly string[];
+  /** Whether a run near saturation is repeated on a faster and on a slower computer. */
+  readonly hasBounds?: boolean;
 }
 
 export interface CellResult {
@@ -51,6 +54,10 @@ export interface SeedResult {
   readonly seed: number;
   /** The run's figure for each of the task's measures, in the same order. */
   readonly figures: readonly Figure[];
+  /** The same on a faster and on a slower computer. Set only near saturation. */
+  readonly atOtherSpeeds?: readonly (readonly Figure[])[];
+  /** The total time for which crashes kept machines down. */
+  readonly downSeconds?: number;
   /** The violated invariants, with the guaranteed ones first. */
   readonly broken: readonly BrokenInvariant[];
   readonly curves: Curves;
@@ -130,7 +137,7 @@ function promisesIn(
 }
 
 async function runSeed(
-  { scenario, policy, measures }: CellTask,
+  { scenario, policy, measures, hasBounds }: CellTask,
   registry: Registry,
   seed: number,
   onShare: (share: number) => void,
@@ -157,9 +164,17 @@ async function runSeed(
     );
     const broken = [...new Set(outcome.violations.map(({ invariant }) => invariant))];
     const failed = violationsOf(registry, outcome).filter(isUnexpected);
+    const { utilisation = null } = outcome.statistics.window ?? {};
+    const { isNearSaturation, error } = capacityOf(scenario, policy, utilisation);
+    const atOtherSpeeds: Figure[][] = [];
+    for (const other of hasBounds && isNearSaturation && error > 0 ? withOtherSpeeds(plan, error) : [])
+      atOtherSpeeds.push(figuresOf(await run(other, { ...options, invariants: [] }), measures));
+    const crashes = outcome.record.plan.faults.filter(({ kind }) => kind === "crash");
     return {
       seed,
       figures: figuresOf(outcome, measures),
+      ...(atOtherSpeeds.length > 0 && { atOtherSpeeds }),
+      downSeconds: sumOf(crashes, ({ startMs, endMs }) => endMs - startMs) / 1000,
       broken: broken
         .map((each) => ({
           name: each,
@@ -186,7 +201,7 @@ async function runSeed(
       seed,
       figures: measures.map(() => NOTHING),
       broken: [],
-      curves: noCurves(),
+      curves: addCurves([]),
       error: error.message,
     };
   }
@@ -205,22 +220,24 @@ function figuresOf(outcome: Outcome, names: readonly string[]): Figure[] {
   });
 }
 
-function noCurves(): { [Name in keyof Curves]: number[] } {
-  const zeros = (count: number): number[] => Array.from({ length: count }, () => 0);
+/** Adds up the curves of several runs. Without any, all counts are zero. */
+export function addCurves(all: readonly Curves[]): Record<keyof Curves, number[]> {
+  const sum = (name: keyof Curves, length: number): number[] =>
+    Array.from({ length }, (_, bin) => sumOf(all, (curves) => curves[name][bin] ?? 0));
   return {
-    hits: zeros(AGE_BINS),
-    staleHits: zeros(AGE_BINS),
-    called: zeros(TIME_BINS),
-    answered: zeros(TIME_BINS),
-    found: zeros(TIME_BINS),
-    foundStale: zeros(TIME_BINS),
-    faulty: zeros(TIME_BINS),
+    hits: sum("hits", AGE_BINS),
+    staleHits: sum("staleHits", AGE_BINS),
+    called: sum("called", TIME_BINS),
+    answered: sum("answered", TIME_BINS),
+    found: sum("found", TIME_BINS),
+    foundStale: sum("foundStale", TIME_BINS),
+    faulty: sum("faulty", TIME_BINS),
   };
 }
 
 function curvesOf(outcome: Outcome): Curves {
   const { plan, record } = outcome;
-  const curves = noCurves();
+  const curves = addCurves([]);
   const { settleMs } = plan.phases;
   const timeBin = (ms: number): number => Math.floor((ms / settleMs) * TIME_BINS);
   for (const { callMs, sinceMs, isStale } of observedHits(outcome)) {

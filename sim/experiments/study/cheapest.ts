@@ -5,11 +5,13 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
 import { failureOf, type StudyRow } from "./study-row.ts";
 import { isAbout, scenariosOf, type Study } from "./study.ts";
-import { allowsNoException, seedsToDecide, type BoundOutcome, verdictOf } from "./verdict.ts";
+import { allowsNoException, dependsOnSpeed, seedsToDecide, type BoundOutcome, verdictOf } from "./verdict.ts";
 
 /** The cheapest candidate that meets every bound, and why the others do not qualify. */
 export interface BoundVerdict {
   readonly cost: string;
+  /** Set if the study names no cost. A candidate can then win without a measured cost. */
+  readonly isCostDefault?: true;
   /** The name of the cheapest candidate that meets all bounds. Null if there is none, or none of them has a cost. */
   readonly cheapest: string | null;
   /** True if fresh seeds have confirmed the recommendation, and false if it is provisional. Older reports lack this field. */
@@ -86,8 +88,9 @@ export interface Elimination {
   readonly isCertain: boolean;
 }
 
-export type CostDifference = (policy: string, other: string) => Estimate;
+export type CostDifference = (policy: string, other: string, cost: string) => Estimate;
 
+const NEAR_SATURATION = { reason: "a node is near saturation, where the calibration's error decides it" };
 const WORST_FIRST: readonly BoundOutcome[] = ["missed", "no-evidence", "undecided", "met"];
 
 /**
@@ -103,27 +106,30 @@ export function searchCheapest(
   confirmations: ReadonlyMap<string, Confirmation> = new Map(),
 ): BoundVerdict {
   const rowsOf = (name: string | null): StudyRow[] => rows.filter(({ policy }) => policy === name);
-  const candidates = study.candidates.map(({ name }): JudgedCandidate => {
-    const own = rowsOf(name);
-    const { eliminatedBy, bounds } = judgeCandidate(study, own);
+  const judged = study.candidates.map(({ name }): Omit<JudgedCandidate, "cost"> => {
+    const { eliminatedBy, bounds } = judgeCandidate(study, rowsOf(name));
     const confirmation = confirmations.get(name);
     return {
       policy: name,
-      cost: costOf(study, own),
       eliminatedBy: confirmation?.result === "refuted" ? confirmation.eliminatedBy : eliminatedBy,
       bounds,
       ...(confirmation && { confirmation }),
     };
   });
+  const isMeasured = (name: string): boolean =>
+    judged.every(
+      ({ policy, eliminatedBy }) => eliminatedBy !== null || costOf(study, name, rowsOf(policy)) !== null,
+    );
+  const cost = study.defaultCosts?.find(isMeasured) ?? study.cost;
+  const candidates = judged.map((each) => ({ ...each, cost: costOf(study, cost, rowsOf(each.policy)) }));
+  const basis = { cost, ...(study.defaultCosts && { isCostDefault: true as const }), candidates };
   const [first, ...others] = candidates
-    .flatMap(({ policy, cost, eliminatedBy }) =>
-      eliminatedBy === null && cost !== null ? [{ policy, cost }] : [],
-    )
-    .sort((a, b) => a.cost - b.cost);
-  if (first === undefined) return { cost: study.cost, cheapest: null, unseen: [], candidates, ties: [] };
+    .filter((each) => each.eliminatedBy === null && (each.cost !== null || basis.isCostDefault))
+    .sort((a, b) => (a.cost ?? Number.MAX_VALUE) - (b.cost ?? Number.MAX_VALUE));
+  if (first === undefined) return { ...basis, cheapest: null, unseen: [], ties: [] };
   const cheapest = first.policy;
   const ties = others.flatMap(({ policy }): Tie[] => {
-    const { value, low, isWithinError } = costDifference(policy, cheapest);
+    const { value, low, isWithinError } = costDifference(policy, cheapest, cost);
     if (value === null || isWithinError === true) return [{ policy, seedsNeeded: null }];
     if (low > 0) return [];
     return [
@@ -131,14 +137,7 @@ export function searchCheapest(
     ];
   });
   const isConfirmed = confirmations.get(cheapest)?.result === "confirmed";
-  return {
-    cost: study.cost,
-    cheapest,
-    isConfirmed,
-    unseen: unseenOf(study, rowsOf(cheapest)),
-    candidates,
-    ties,
-  };
+  return { ...basis, cheapest, isConfirmed, unseen: unseenOf(study, rowsOf(cheapest)), ties };
 }
 
 export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJudgement {
@@ -147,8 +146,8 @@ export function judgeCandidate(study: Study, rows: readonly StudyRow[]): BoundsJ
   return { eliminatedBy: exclusion ?? failureIn(rows) ?? eliminationOf(bounds), bounds };
 }
 
-function costOf(study: Study, rows: readonly StudyRow[]): number | null {
-  const costs = estimatesOf(study, study.cost, rows).map(({ estimate: { value, endlessCount } }) =>
+function costOf(study: Study, measure: string, rows: readonly StudyRow[]): number | null {
+  const costs = estimatesOf(study, measure, rows).map(({ estimate: { value, endlessCount } }) =>
     endlessCount === undefined ? (value ?? Infinity) : Infinity,
   );
   const mean = sumOf(costs, (cost) => cost) / costs.length;
@@ -199,7 +198,8 @@ function eliminationOf(bounds: readonly JudgedBound[]): Elimination | null {
 
 function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): JudgedBound {
   const { text, measure, operator, limit } = bound;
-  const judged = boundedEstimates(study, bound, rows).map(({ condition, estimate }): JudgedBound => {
+  const judged = boundedEstimates(study, bound, rows).map(({ condition, estimate: own }): JudgedBound => {
+    const estimate = dependsOnSpeed(bound, own) ? { ...own, shortRun: NEAR_SATURATION } : own;
     const verdict = verdictOf(bound, estimate);
     const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, study.seeds) : null;
     return { bound: text, measure, condition, verdict, estimate, seedsNeeded };

@@ -2,6 +2,7 @@ import { type KnownNames, problem } from "../../engine/plan/load/load-names.ts";
 import type { ContentProblem, Path } from "../../engine/plan/load/load-problem.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type StudyCondition, namesOf, ONLY, type StudyInput } from "./study.ts";
+import { shippedCpu } from "./model-error.ts";
 import { pointsOf } from "./sweep.ts";
 import { parseScenario } from "../../engine/plan/load/parse-scenario.ts";
 import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
@@ -24,6 +25,7 @@ export function composeConditions(
       findings.set(axis, problem([axis], "expected at least one entry: add one, or remove this field"));
     }
   }
+  const shipped = shippedCpu();
   const settings = entries(axes.settings);
   // Build all combinations of one entry from each axis. The last axis varies fastest.
   const combined = entries(axes.clusters)
@@ -52,10 +54,10 @@ export function composeConditions(
         ...(faultsPart !== undefined && { faults: faultsPart }),
         ...(workloadPart !== undefined && { workload: merged(scenario["workload"], workloadPart) }),
       };
-      const composed = withoutUnusedDisks(
+      const { cpu, ...composed } = withoutUnusedDisks(
         layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept),
       );
-      const parsed = parseScenario(composed, file, known);
+      const parsed = parseScenario({ ...composed, ...(cpu !== "none" && { cpu }) }, file, known);
       const origins: Origins = { ...chosen, setting: [setting, settingPart] };
       for (const finding of parsed.problems) {
         const layer = layers.findLast(({ changes }) => setsPath(changes, finding.path.slice(0, 2)));
@@ -63,7 +65,12 @@ export function composeConditions(
           layer === undefined ? pathInStudy(finding.path, origins) : [...layer.path, ...finding.path];
         findings.set(`${path.join("/")} ${finding.message}`, { ...finding, path });
       }
-      if (parsed.scenario !== undefined) scenarios.set(setting, parsed.scenario);
+      if (parsed.scenario === undefined) continue;
+      // A sampled run has only a fraction of the real load, so its CPU time would mislead.
+      const isDefault = cpu !== "none" && !hasCosts(cpu) && parsed.scenario.workload.sample === undefined;
+      const { cores } = parsed.scenario.cpu ?? {};
+      const costs = isDefault ? { cpu: { ...shipped, ...(cores && { cores }) } } : {};
+      scenarios.set(setting, { ...parsed.scenario, ...costs });
     }
     if (scenarios.size === settings.length)
       conditions.push({ cluster, network, faults, workload, ...parts, scenarios });
@@ -146,9 +153,12 @@ function mergedSection(scenario: Fields, name: string, part: unknown): unknown {
   if (name === "config" && base !== undefined) return [base, part].flat();
   if (name === "cache" && isMapping(base) && isMapping(part)) return changed(base, part);
   if (name !== "cpu" || !isMapping(base) || !isMapping(part)) return merged(base, part);
-  const hasCosts = Object.keys(part).some((field) => field !== "cores");
-  const isOtherKind = hasCosts && "calibration" in base !== "calibration" in part;
+  const isOtherKind = hasCosts(part) && "calibration" in base !== "calibration" in part;
   return merged(isOtherKind ? { cores: base["cores"] } : base, part);
+}
+
+function hasCosts(cpu: unknown): boolean {
+  return isMapping(cpu) && Object.keys(cpu).some((field) => field !== "cores");
 }
 
 function merged(base: unknown, part: unknown): unknown {

@@ -1,12 +1,15 @@
+import { counted } from "../../campaign/report/text/units.ts";
 import { isImpliedBy } from "../../engine/check/implied.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import type { StudyReport } from "./explore.ts";
+import type { StudyRow } from "./study-row.ts";
 import type { Promised } from "./promised.ts";
 
 /** A candidate's guarantees over a whole study, whether it kept them, and which other invariants it violated. */
 export interface Conduct {
   readonly policy: string;
   readonly runCount: number;
+  readonly rows: readonly StudyRow[];
   /** The candidate's guarantees, without those that a stronger one implies. */
   readonly commitments: readonly Commitment[];
   /** The guaranteed or unconditional invariants that the candidate violated. */
@@ -56,6 +59,7 @@ export function conductsOf(report: StudyReport): Conduct[] {
     const all = [...commitments.values()];
     return {
       policy,
+      rows,
       runCount: rows.reduce((sum, { failed }) => sum + report.seeds - failed.count, 0),
       commitments: all.filter((each) => !all.some((other) => other !== each && covers(other, each))),
       breaches: withoutImplied(breaches),
@@ -79,7 +83,7 @@ export interface Loss {
 }
 
 /** The guarantees that users lose if they choose a candidate instead of the others. */
-export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): Loss[] {
+export function lossesOf({ commitments, rows }: Conduct, others: readonly Conduct[]): Loss[] {
   const losses = new Map<string, Loss>();
   // Each candidate lists its strongest guarantee first. Sort by position in those lists, so that stronger guarantees are
   // considered first.
@@ -96,7 +100,24 @@ export function lossesOf({ commitments }: Conduct, others: readonly Conduct[]): 
       after: [...new Set(ours.flatMap(({ until }) => until))],
     });
   }
-  return withoutImplied([...losses.values()]);
+  const rivals = others.flatMap((other) => other.rows);
+  return [...withoutImplied([...losses.values()]), ...toleranceLosses(rows, rivals)];
+}
+
+/** The failures that a rival tolerates under the same condition, but the candidate with the rows `own` does not. */
+function toleranceLosses(own: readonly StudyRow[], rivals: readonly StudyRow[]): Loss[] {
+  const lacking = own.flatMap(({ condition, tolerance }) =>
+    (["readNodes", "writeNodes", "readZones", "writeZones"] as const).flatMap((field) => {
+      const theirs = rivals.map((row) => (row.condition === condition ? (row.tolerance?.[field] ?? 0) : 0));
+      const failures = counted(Math.max(...theirs), field.endsWith("Nodes") ? "node" : "zone");
+      const invariant = `${field.startsWith("read") ? "reads" : "writes"} with ${failures} down`;
+      return Math.max(...theirs) > (tolerance?.[field] ?? 0) ? { invariant, condition } : [];
+    }),
+  );
+  return [...groupBy(lacking, ({ invariant }) => invariant)].map(([invariant, where]) => {
+    const under = where.length === own.length ? "everywhere" : where.map(({ condition }) => condition);
+    return { invariant, isBroken: false, under, after: [] };
+  });
 }
 
 /**
@@ -113,7 +134,7 @@ export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], pol
   const names = new Set(
     [...rows.flatMap(({ promises }) => promises), ...broken, ...unpromised].map(({ invariant }) => invariant),
   );
-  return [...names].flatMap((invariant): Loss[] => {
+  const losses = [...names].flatMap((invariant): Loss[] => {
     const ours = commitments.filter((each) => isAbout(each, invariant));
     const violated = new Set(own.filter((row) => row.broken.some((each) => each.invariant === invariant)));
     const isBroken = broken.some((each) => each.invariant === invariant && each.isPromised);
@@ -131,6 +152,7 @@ export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], pol
     if (!isBroken && under.length === 0 && after.length === 0) return [];
     return [{ invariant, isBroken, under: under.length === own.length ? "everywhere" : under, after }];
   });
+  return [...losses, ...toleranceLosses(own, rows)];
 }
 
 function isAbout(commitment: Promised, invariant: string): boolean {

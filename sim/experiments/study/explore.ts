@@ -127,6 +127,7 @@ type SeedRunner = (cells: readonly StudyCell[], first: number, last: number) => 
 
 function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOptions): SeedRunner {
   const measures = measuresToTake(study);
+  const hasBounds = study.bounds.length > 0;
   let done = 0;
   return async (cells, first, last) => {
     const planned = done + cells.length * (last - first + 1);
@@ -135,7 +136,7 @@ function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOpt
     const tasks = seedGroups(first, last).flatMap(([firstSeed, lastSeed]) =>
       cells.map(({ condition, candidate: { policy, setting } }): CellTask => {
         const scenario = condition.scenarios.get(setting) as Scenario;
-        return { kind: "cell", scenario, policy, firstSeed, lastSeed, measures };
+        return { kind: "cell", scenario, policy, firstSeed, lastSeed, measures, hasBounds };
       }),
     );
     const results = await performAll(tasks, pool, signal, async (task) => {

@@ -12,7 +12,7 @@ import {
 } from "./study.ts";
 
 export function composeYears(
-  { frequencies = {} }: StudyInput,
+  { frequencies = {}, nodeFailures }: StudyInput,
   conditions: readonly StudyCondition[],
 ): { years: Year[]; findings: ContentProblem[] } {
   const perYear = new Map(Object.entries(frequencies));
@@ -20,7 +20,8 @@ export function composeYears(
   const unknown = [...perYear.keys()].flatMap((name) =>
     checkName(["frequencies", name], "faults, workloads and sweep points", name, known),
   );
-  if (perYear.size === 0 || unknown.length > 0) return { years: [], findings: unknown };
+  if ((perYear.size === 0 && nodeFailures === undefined) || unknown.length > 0)
+    return { years: [], findings: unknown };
 
   const normals = conditions.filter((condition) => !entriesOf(condition).some((name) => perYear.has(name)));
   const findings: ContentProblem[] = [];
@@ -43,7 +44,7 @@ export function composeYears(
         );
       return { condition: conditionName(condition), perYear: times };
     });
-    return { normal: conditionName(normal), incidents };
+    return { normal: conditionName(normal), incidents, nodeDownShare: nodeFailures?.downShare };
   });
   return { years, findings };
 }
@@ -54,7 +55,7 @@ function entriesOf({ faults, workload, sweep, point }: StudyCondition): string[]
 
 /**
  * Returns the name of the one setting (faults, workload or sweep point) in which two study conditions differ, or undefined if
- * they do not differ in exactly one. A study assumes that two incidents never happen at once.
+ * they do not differ in exactly one.
  */
 function onlyDifference(condition: StudyCondition, other: StudyCondition): string | undefined {
   if (condition.cluster !== other.cluster || condition.network !== other.network) return undefined;

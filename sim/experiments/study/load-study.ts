@@ -30,7 +30,7 @@ import {
   conditionName,
   isAbout,
   namesOf,
-  ONLY,
+  partNames,
   scenariosOf,
   type Study,
   type StudyInput,
@@ -49,7 +49,7 @@ export const studyFile: FileKind = {
 
 /**
  * Reads a study from the text of a YAML or JSON file. Returns the study, or everything that is wrong with it,
- * with line numbers. It reads no files but those that `config` names.
+ * with line numbers. It reads only the shipped calibration and the files that `config` names.
  *
  * @param file the name for messages
  */
@@ -95,14 +95,20 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
     ...(input.precision === 0 ? [problem(["precision"], "expected more than 0%")] : []),
   ];
   if (wrong.length > 0) return refused(wrong);
+  const hasZones = scenarios.some(({ cluster }) => Object.keys(cluster.zones ?? {}).length > 1);
+  const defaultCosts = [
+    ...(hasZones ? ["price", "cpu-time", "cross-zone-bytes"] : ["cpu-time"]),
+    "messages",
+  ].filter((measure) => whyNowhere(measure, conditions) === null);
   const needed = new Set([
     ...wanted,
     ...sweeps.flatMap(measuresOf),
-    ...(years.length > 0 ? ["availability", "time-to-recover"] : []),
-    input.cost,
+    ...(years.length > 0 ? ["availability"] : []),
+    ...(years.some(({ incidents }) => incidents.length > 0) ? ["time-to-recover"] : []),
+    ...(input.cost === undefined ? defaultCosts : [input.cost]),
     ...bounds.bounds.map(({ measure }) => measure),
   ]);
-  const { name, story, seeds, cost } = input;
+  const { name, story, seeds, cost = "messages" } = input;
   return {
     ok: true,
     value: {
@@ -120,6 +126,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       ...(years.length > 0 && { years }),
       precision: input.precision ?? null,
       cost,
+      ...(input.cost === undefined && { defaultCosts }),
       bounds: bounds.bounds,
     },
   };
@@ -191,7 +198,7 @@ function checkBaseline(
 }
 
 function checkMeasures(
-  { measures: wanted, cost }: StudyInput,
+  { measures: wanted, cost = "messages" }: StudyInput,
   conditions: readonly StudyCondition[],
 ): ContentProblem[] {
   const check = (path: Path, name: string): ContentProblem[] => checkMeasure(path, name, conditions);
@@ -236,14 +243,7 @@ function boundsOf(
   { bounds: texts }: StudyInput,
   conditions: readonly StudyCondition[],
 ): { bounds: Bound[]; findings: ContentProblem[] } {
-  const named = conditions.flatMap(({ cluster, network, faults, workload, sweep = ONLY }) => [
-    cluster,
-    network,
-    faults,
-    workload,
-    sweep,
-  ]);
-  const parts = [...new Set(named)].filter((part) => part !== ONLY);
+  const parts = [...new Set(conditions.flatMap(partNames))];
   const findings: ContentProblem[] = [];
   const bounds = texts.flatMap((text, index) => {
     const bound = parseBound(text, {

@@ -1,26 +1,82 @@
-/**
- * Accounts for the error of the CPU cost model in simulated throughputs. Confidence intervals cover only the variation between
- * seeds.
- */
+/** The CPU costs of a study, and their error. Confidence intervals cover only the variation between seeds. */
+import { fileURLToPath } from "node:url";
+import type { Plan } from "../../engine/contract/plan.ts";
+import { packageFile } from "../../engine/files/package-files.ts";
+import { readCalibration } from "../../engine/files/read-calibration.ts";
+import { handlersOf } from "../../engine/plan/scenario/calibration.ts";
+import { scenarioCpu, type ScenarioCpu } from "../../engine/plan/scenario/scenario-cpu.ts";
 import type { Measure } from "../../engine/check/measures/measure.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { CpuModel, Estimate } from "./statistics.ts";
 
 /** The worst relative error of throughput ratios that was seen with assumed CPU costs: see `docs/decisions/0051-cpu-costs.md`. */
 const ASSUMED_ERROR = 2.6;
+/** The error of costs that are borrowed from another policy. The calibrated policies lie within a factor of about 2. */
+const BORROWED_ERROR = 1;
+const PROPORTIONAL_TO_CPU = /^(?:throughput|cpu-time|cpu-utilisation|price)$/;
 
-/** The CPU cost model, if a measure depends on it. Throughput does, and so does the latency of clients that never pause. */
-export function cpuModelOf({ name, quantile }: Measure, { cpu, workload }: Scenario): CpuModel | undefined {
-  const model = modelOf(cpu);
-  const isUnderLoad = quantile !== undefined && workload.think?.max === 0 && model.cpu !== "none";
-  return name === "throughput" || isUnderLoad ? model : undefined;
+export interface Capacity {
+  /** The origin of the CPU costs. They are `borrowed` if the shipped calibration lacks the policy. */
+  readonly costs: CpuModel["cpu"] | "shipped" | "borrowed";
+  readonly source?: string | undefined;
+  readonly error: number;
+  /** The mean of `cpu-utilisation` over the runs. */
+  readonly utilisation: number | null;
+  /** Whether a node could be saturated if its costs were higher by `error`. */
+  readonly isNearSaturation: boolean;
+  /** Why CPU time was not measured, worded to follow "because". */
+  readonly whyNone?: string;
 }
 
-function modelOf(cpu: Scenario["cpu"]): CpuModel {
+export function shippedCpu(): ScenarioCpu {
+  const file = "studies/cpu-costs.json";
+  const loaded = readCalibration(fileURLToPath(packageFile(file)));
+  if (!loaded.ok) throw new Error(`the package's ${file} cannot be read: install the package again`);
+  return { ...scenarioCpu.parse({}), calibration: { file, content: loaded.value, isDefault: true } };
+}
+
+export function capacityOf(scenario: Scenario, policy: string, utilisation: number | null): Capacity {
+  const { cpu, workload } = scenario;
+  const { cpu: kind, valueError: error = 0, source } = modelOf(cpu, policy);
+  if (kind === "none" || utilisation === null) {
+    const own =
+      kind === "none" ? "the study turns CPU costs off" : "the calibration covers only the built-in system";
+    const whyNone = workload.sample === undefined ? own : "the runs simulate only a sample of the requests";
+    return { costs: "none", error: 0, utilisation: null, isNearSaturation: false, whyNone };
+  }
+  const costs = isBorrowed(cpu, policy) ? "borrowed" : cpu?.calibration?.isDefault ? "shipped" : kind;
+  return { costs, source, error, utilisation, isNearSaturation: utilisation * (1 + error) >= 0.9 };
+}
+
+/** The plan on a faster and on a slower computer, at the two ends of the calibration's error. */
+export function withOtherSpeeds(plan: Plan, error: number): Plan[] {
+  return [1 / (1 + error), 1 + error].map((factor) => {
+    const scale = (field: string, us: unknown): unknown => (field.endsWith("Us") ? Number(us) * factor : us);
+    return { ...plan, cpu: JSON.parse(JSON.stringify(plan.cpu), scale) as Plan["cpu"] };
+  });
+}
+
+/** The CPU cost model, if a measure is proportional to the costs. So is the latency of clients that never pause. */
+export function cpuModelOf({ name, quantile }: Measure, scenario: Scenario, policy: string): CpuModel | null {
+  const { cpu, workload } = scenario;
+  // Clients that pause or follow a schedule decide the throughput themselves, until a node nears saturation.
+  if (name === "throughput" && cpu?.calibration?.isDefault && workload.think?.max !== 0) return null;
+  const model = modelOf(cpu, policy);
+  const isUnderLoad = quantile !== undefined && workload.think?.max === 0 && model.cpu !== "none";
+  return PROPORTIONAL_TO_CPU.test(name) || isUnderLoad ? model : null;
+}
+
+function isBorrowed(cpu: Scenario["cpu"], policy: string): boolean {
+  return cpu?.calibration?.content !== undefined && handlersOf(cpu.calibration.content, policy) === undefined;
+}
+
+function modelOf(cpu: Scenario["cpu"], policy: string): CpuModel {
   if (cpu?.calibration?.content !== undefined) {
     const { computer, error } = cpu.calibration.content;
     const source = `${cpu.calibration.file}: ${computer}; ${error.pairs} ratios checked`;
-    return { cpu: "calibrated", error: error.ratios.p90, valueError: error.values.p90, source };
+    const ratioError = isBorrowed(cpu, policy) ? BORROWED_ERROR : error.ratios.p90;
+    const valueError = isBorrowed(cpu, policy) ? BORROWED_ERROR : error.values.p90;
+    return { cpu: "calibrated", error: ratioError, valueError, source };
   }
   const hasCosts = cpu !== undefined && cpu.operationUs + cpu.messageUs + cpu.kilobyteUs + cpu.syncUs > 0;
   return hasCosts ? { cpu: "assumed", error: ASSUMED_ERROR } : { cpu: "none", error: 0 };

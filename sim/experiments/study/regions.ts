@@ -4,25 +4,7 @@ import { readLatency, writeLatency } from "../../engine/check/measures/availabil
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
-import { type ClientPlace, clientCounts } from "../../engine/plan/scenario/client-places.ts";
-import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { createPlaces } from "../../engine/world/network/places.ts";
-
-export interface ClientShare extends ClientPlace {
-  /** False for a region without machines, whose clients call the nearest zone. */
-  readonly hasMachine: boolean;
-}
-
-/** The shares that the places of `workload.from` really get, which whole clients may round. */
-export function clientSharesOf({ cluster, workload: { from = [], clients } }: Scenario): ClientShare[] {
-  const places = createPlaces(cluster.machines, cluster.zones);
-  const counts = clientCounts(from, clients);
-  return from.map(({ place }, index) => ({
-    place,
-    share: (counts[index] ?? 0) / clients,
-    hasMachine: places.knows(place),
-  }));
-}
 
 export interface RegionSamples {
   readonly region: string;

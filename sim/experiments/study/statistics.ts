@@ -9,7 +9,6 @@ import {
 import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import type { ShortRun } from "./short-run.ts";
-import { SEEDS_MAX } from "./study.ts";
 
 /** A value with its 95% confidence interval. The value is null if no run has one. */
 export interface Estimate {
@@ -30,10 +29,12 @@ export interface Estimate {
   readonly endlessCount?: number;
   /** The results of single runs, for a measure that has one value per run. Older reports lack this field. */
   readonly perRun?: PerRun;
-  /** The CPU cost model. Set for a throughput, and for the latency of clients that never pause. */
+  /** The CPU cost model. Set for a throughput or a CPU cost, and for the latency of clients that never pause. */
   readonly model?: CpuModel;
   /** Set on a difference between two estimates if it is too small for the CPU model to say which policy is ahead. */
   readonly isWithinError?: true;
+  /** Near saturation: the estimates on a faster and on a slower computer, within the calibration's error. */
+  readonly atOtherSpeeds?: readonly Estimate[];
   /** Set if longer runs may give a worse figure. */
   readonly shortRun?: ShortRun;
 }
@@ -80,6 +81,7 @@ type Interval = Pick<Estimate, "low" | "high">;
 
 /** The number of seeds below which a result is provisional, because fewer runs often miss the rare bad run that decides it. */
 export const SEEDS_ENOUGH = 20;
+export const SEEDS_MAX = 100_000;
 
 const RESAMPLES = 400;
 const TAIL = 0.025;

@@ -6,9 +6,11 @@ import type { ArrivalKind } from "./arrivals.ts";
 import type { Curves } from "./cell.ts";
 import type { Drift } from "./drift.ts";
 import type { Estimate } from "./statistics.ts";
+import type { Capacity } from "./model-error.ts";
+import type { Overlap } from "./yearly.ts";
 import type { Promised } from "./promised.ts";
 import type { ConditionParts } from "./study.ts";
-import type { ClientShare, RegionLatency } from "./regions.ts";
+import type { RegionLatency } from "./regions.ts";
 
 export interface StudyRow {
   readonly condition: string;
@@ -27,6 +29,12 @@ export interface StudyRow {
    * often the incidents occur.
    */
   readonly yearly?: Readonly<Record<string, Estimate>>;
+  /** The share of the year in which a node is down, and in which too many are for reads and writes. `yearly` includes it. */
+  readonly overlap?: Overlap;
+  /** How many failures leave every key available. Missing if the system does not declare it. */
+  readonly tolerance?: Tolerance;
+  /** Older reports lack this field. */
+  readonly capacity?: Capacity;
   readonly broken: readonly BrokenTally[];
   /** How much each guarantee was exercised. Older reports lack this field. */
   readonly evidence?: RunEvidence | undefined;
@@ -56,8 +64,6 @@ export interface StudyRow {
   readonly timeline?: Timeline;
   /** The result of the safe-load search, if the study ran one under this condition. */
   readonly safeLoad?: SafeLoad;
-  /** Where the clients were. Set only if the workload has `from`. */
-  readonly clients?: readonly ClientShare[];
   /** The median latencies in each region. Set only if the network has regions. */
   readonly regions?: readonly RegionLatency[];
   /**
@@ -67,6 +73,8 @@ export interface StudyRow {
   readonly readMs: readonly (number | null)[];
   readonly writeMs: readonly (number | null)[];
 }
+
+export type Tolerance = Readonly<Record<`${"read" | "write"}${"Nodes" | "Zones"}`, number>>;
 
 export interface RanAs {
   readonly policy: string;

@@ -1,9 +1,10 @@
 import { z } from "zod";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { nameSchema } from "../../engine/contract/plan.ts";
-import { share } from "../../engine/world/quantities/quantity.ts";
+import { duration, share } from "../../engine/world/quantities/quantity.ts";
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
+import { SEEDS_MAX } from "./statistics.ts";
 import { type Sweep, sweepSchema } from "./sweep.ts";
 
 /**
@@ -11,7 +12,6 @@ import { type Sweep, sweepSchema } from "./sweep.ts";
  * same seeds, so that runs of two policies differ only in the policy.
  */
 
-export const SEEDS_MAX = 100_000;
 /** The maximum number of combinations of candidate and condition. Each runs with every seed. */
 export const CELLS_MAX = 2000;
 
@@ -117,6 +117,12 @@ export const studySchema = z.strictObject({
     .describe(
       "How often entries of `faults` or `workloads`, or points of a sweep, occur, such as `crash: 2/month`. Bounds on availability then apply to a whole year.",
     ),
+  nodeFailures: z
+    .strictObject({ rate: frequency, repair: duration })
+    .transform((given) => ({ ...given, downShare: (given.rate * given.repair) / (365 * 86_400_000) }))
+    .refine(({ downShare }) => downShare < 1, "a node would always be down: lower rate or repair")
+    .optional()
+    .describe("How often each node fails, and for how long, such as { rate: 4/year, repair: 22h }."),
   precision: share
     .optional()
     .describe(
@@ -126,8 +132,8 @@ export const studySchema = z.strictObject({
     .string()
     .min(1)
     .max(64)
-    .default("messages")
-    .describe("The measure by which a policy is cheaper than another, among those that meet all bounds."),
+    .optional()
+    .describe("The measure that ranks the policies that meet all bounds. Default: cpu-time or price."),
   bounds: z
     .array(z.string().min(1).max(200))
     .max(50)
@@ -164,6 +170,8 @@ export interface StudyCondition {
 export interface Year {
   readonly normal: string;
   readonly incidents: readonly { readonly condition: string; readonly perYear: number }[];
+  /** The share of the year for which each node is down, if the study has `nodeFailures`. */
+  readonly nodeDownShare?: number | undefined;
 }
 
 export interface Study {
@@ -183,16 +191,20 @@ export interface Study {
   readonly years?: readonly Year[];
   readonly precision: number | null;
   readonly cost: string;
+  /** Set if the file names no cost. The first of these measures that has a value replaces `cost`. */
+  readonly defaultCosts?: readonly string[];
   readonly bounds: readonly Bound[];
 }
 
 export type ConditionParts = Omit<StudyCondition, "scenarios">;
 
-export function isAbout(
-  { within }: Bound,
-  { cluster, network, faults, workload, sweep }: ConditionParts,
-): boolean {
-  return within === null || [cluster, network, faults, workload, sweep].includes(within);
+/** The names to which a bound can be restricted with `in`. */
+export function partNames({ cluster, network, faults, workload, sweep = ONLY }: ConditionParts): string[] {
+  return [cluster, network, faults, workload, sweep].filter((name) => name !== ONLY);
+}
+
+export function isAbout({ within }: Bound, parts: ConditionParts): boolean {
+  return within === null || partNames(parts).includes(within);
 }
 
 /** The name of a condition: the names of its parts, without those that all conditions share. */
@@ -209,14 +221,10 @@ export function scenarioName(
   setting: string,
   { cluster, network, faults, workload, sweep, point }: ConditionParts,
 ): string {
-  return named([
-    setting,
-    cluster,
-    network,
-    faults,
-    workload,
-    sweep === undefined ? ONLY : `${sweep} ${point}`,
-  ]);
+  const swept = sweep === undefined ? ONLY : `${sweep} ${point}`;
+  return (
+    [setting, cluster, network, faults, workload, swept].filter((part) => part !== ONLY).join(", ") || "all"
+  );
 }
 
 export function scenariosOf({ conditions }: Pick<Study, "conditions">): Map<string, Scenario> {
@@ -232,11 +240,6 @@ export function scenariosOf({ conditions }: Pick<Study, "conditions">): Map<stri
 /** Any scenario of a condition. All of them have the same network, faults and workload. */
 export function someScenario({ scenarios }: StudyCondition): Scenario {
   return [...scenarios.values()][0] as Scenario;
-}
-
-function named(parts: readonly string[]): string {
-  const own = parts.filter((part) => part !== ONLY);
-  return own.length === 0 ? "all" : own.join(", ");
 }
 
 /** The names of the entries on an axis, or just `ONLY` if the study omits the axis. */

@@ -1,9 +1,9 @@
 import { mergeEvidence } from "../../engine/contract/run-evidence.ts";
-import { type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
+import { estimate, type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
-import { type Curves, NOTHING, type SeedResult } from "./cell.ts";
+import { addCurves, NOTHING, type SeedResult } from "./cell.ts";
 import type { CostDifference } from "./cheapest.ts";
-import { createSampler, type Estimate } from "./statistics.ts";
+import { createSampler, type Estimate, type Sampler } from "./statistics.ts";
 import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import {
@@ -13,24 +13,26 @@ import {
   scenarioName,
   type Study,
 } from "./study.ts";
-import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
+import { countEach, sumOf } from "../../engine/kernel/collections.ts";
 import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
-import { clientSharesOf, latencyByRegion } from "./regions.ts";
+import { latencyByRegion } from "./regions.ts";
 import { timelineOf } from "../../engine/check/measures/timeline.ts";
 import { mergeVisibility } from "../../engine/check/measures/visibility-probes.ts";
-import { areWithinError, cpuModelOf } from "./model-error.ts";
-import type { BrokenTally, StudyRow } from "./study-row.ts";
+import { areWithinError, capacityOf, cpuModelOf } from "./model-error.ts";
+import type { BrokenTally, StudyRow, Tolerance } from "./study-row.ts";
 import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
 import { perRunOf } from "./per-run.ts";
 import { type RunTail, lastingFailuresOf, shortRunOf } from "./short-run.ts";
-import { YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
+import { overlapShare, YEAR_SECONDS, YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
+import { TOLERANCES } from "../../engine/check/measures/tolerance.ts";
 
 export const LATENCY_QUANTILES = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999];
 
 /** The measures of a study, followed by those that every report needs. */
 export function measuresToTake({ measures }: Study): string[] {
-  return [...new Set([...measures, "read-p50", "write-p50"])];
+  const forRows = ["read-availability", "cpu-utilisation", ...TOLERANCES.map(({ name }) => name)];
+  return [...new Set([...measures, "read-p50", "write-p50", ...forRows])];
 }
 
 /** The runs of one candidate policy under one study condition. All cells of a study use the same consecutive seeds. */
@@ -47,7 +49,6 @@ export function tabulate(
 ): { rows: StudyRow[]; costDifference: CostDifference } {
   const names = measuresToTake(study);
   const sampler = createSampler(cells[0]?.runs.length ?? 0);
-  const firstSeed = cells[0]?.runs[0]?.seed ?? 1;
   const measures = names.map((name) => measureByName(name) as Measure);
   const shown = measures.slice(0, study.measures.length);
   const figuresOf = new Map(
@@ -57,21 +58,13 @@ export function tabulate(
     ]),
   );
   const figures = (cell: StudyCell, index: number): readonly Figure[] => figuresOf.get(cell)?.[index] ?? [];
+  const valueOf = (cell: StudyCell, name: string): number | null =>
+    estimate(measureByName(name) as Measure, figures(cell, names.indexOf(name)));
   const estimatesOf = new Map(
     cells.map((cell) => {
       const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
-      const estimates = shown.map((measure, index): Estimate => {
-        const perRun = perRunOf(measure, figures(cell, index), { bounds: study.bounds, firstSeed });
-        const shortRun = shortRunOf(measure.name, scenario, endingsOf(cell));
-        const model = cpuModelOf(measure, scenario);
-        return {
-          ...sampler.estimate(measure, figures(cell, index)),
-          ...(perRun && { perRun }),
-          ...(model && { model }),
-          ...(shortRun && { shortRun }),
-        };
-      });
-      return [cell, estimates];
+      const cpu = valueOf(cell, "cpu-utilisation") === null ? undefined : scenario.cpu;
+      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, sampler, figuresOf.get(cell) ?? [])];
     }),
   );
   const estimateOf = (cell: StudyCell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
@@ -79,13 +72,17 @@ export function tabulate(
     const base = cells.find(
       ({ condition, candidate }) => condition === cell.condition && candidate.name === study.baseline,
     ) as StudyCell;
-    const paired = (ours: StudyCell, theirs: StudyCell, index: number): readonly Figure[] =>
-      onSameSeeds(figures(ours, index), theirs);
+    const ours = (index: number): readonly Figure[] => onSameSeeds(figures(cell, index), base);
+    const theirs = (index: number): readonly Figure[] => onSameSeeds(figures(base, index), cell);
+    const isClose = (index: number): boolean =>
+      cell !== base && areWithinError(estimateOf(cell, index), estimateOf(base, index));
     const { scenarios, ...parts } = cell.condition;
     const { name, policy, setting } = cell.candidate;
     const scenario = scenarios.get(setting) as Scenario;
-    const { phases } = scenario;
     const unsupported = unsupportedIn(cell);
+    const [readNodes, writeNodes, readZones, writeZones] = TOLERANCES.map((each) => valueOf(cell, each.name));
+    const tolerance =
+      readNodes === null ? undefined : ({ readNodes, writeNodes, readZones, writeZones } as Tolerance);
     const overTime = cell.runs.flatMap((run) => run.timeCounts ?? []);
     const drifts = findDrifts(overTime, study.measures, scenario.workload.rate);
     const visibility = mergeVisibility(cell.runs.flatMap((run) => run.visibility ?? []));
@@ -98,13 +95,12 @@ export function tabulate(
       promises: cell.promises,
       estimates: shown.map((_, index) => estimateOf(cell, index)),
       differences: shown.map((measure, index) => ({
-        ...sampler.difference(measure, paired(cell, base, index), paired(base, cell, index)),
-        ...(cell !== base &&
-          areWithinError(estimateOf(cell, index), estimateOf(base, index)) && {
-            isWithinError: true as const,
-          }),
+        ...sampler.difference(measure, ours(index), theirs(index)),
+        ...(isClose(index) && { isWithinError: true as const }),
       })),
-      ...yearlyOf(study, cell, estimatesOf),
+      ...yearlyOf(study, cell, estimatesOf, tolerance),
+      ...(tolerance && { tolerance }),
+      capacity: capacityOf(scenario, policy, valueOf(cell, "cpu-utilisation")),
       broken: tallyBroken(cell.runs),
       evidence: cell.runs.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined),
       failed: tallyFailed(cell.runs),
@@ -116,15 +112,14 @@ export function tabulate(
       ...(visibility.length > 0 && { visibility }),
       timeline: timelineOf(overTime),
       ...(drifts.length > 0 && { drifts }),
-      durationMs: phases.safetyMs + phases.settleMs,
-      ...(scenario.workload.from !== undefined && { clients: clientSharesOf(scenario) }),
+      durationMs: scenario.phases.safetyMs + scenario.phases.settleMs,
       ...(regions.length > 0 && { regions }),
       readMs: latencies(figures(cell, names.indexOf("read-p50"))),
       writeMs: latencies(figures(cell, names.indexOf("write-p50"))),
     };
   });
-  const costDifference: CostDifference = (policy, other) => {
-    const index = names.indexOf(study.cost);
+  const costDifference: CostDifference = (policy, other, cost) => {
+    const index = names.indexOf(cost);
     const theirs = cells.filter(({ candidate }) => candidate.name === other);
     const pairs = cells
       .filter(({ candidate }) => candidate.name === policy)
@@ -142,6 +137,33 @@ export function tabulate(
   return { rows, costDifference };
 }
 
+function estimatesIn(
+  { measures, bounds }: Study,
+  scenario: Scenario,
+  cell: StudyCell,
+  sampler: Sampler,
+  figures: readonly (readonly Figure[])[],
+): Estimate[] {
+  return measures.map((name, index) => {
+    const measure = measureByName(name) as Measure;
+    const perRun = perRunOf(measure, figures[index] ?? [], { bounds, firstSeed: cell.runs[0]?.seed ?? 1 });
+    const shortRun = shortRunOf(name, scenario, endingsOf(cell));
+    const model = cpuModelOf(measure, scenario, cell.candidate.policy);
+    const isRerun =
+      (model ?? perRun ?? measure.companion ?? measure.probeDelayMs) === undefined &&
+      cell.runs.some((run) => run.atOtherSpeeds);
+    const atSpeed = (speed: number): Figure[] =>
+      cell.runs.map((run) => (run.atOtherSpeeds?.[speed] ?? run.figures)[index] as Figure);
+    return {
+      ...sampler.estimate(measure, figures[index] ?? []),
+      ...(perRun && { perRun }),
+      ...(model && { model }),
+      ...(isRerun && { atOtherSpeeds: [0, 1].map((each) => sampler.estimate(measure, atSpeed(each))) }),
+      ...(shortRun && { shortRun }),
+    };
+  });
+}
+
 /** Leaves out the measurement of each seed that the other cell could not finish, so that both are compared on the same seeds. */
 function onSameSeeds(figures: readonly Figure[], { runs }: StudyCell): readonly Figure[] {
   if (runs.every(({ error }) => error === null)) return figures;
@@ -149,13 +171,18 @@ function onSameSeeds(figures: readonly Figure[], { runs }: StudyCell): readonly 
 }
 
 function yearlyOf(
-  { years, measures }: Study,
+  study: Study,
   normal: StudyCell,
   estimatesOf: ReadonlyMap<StudyCell, readonly Estimate[]>,
-): Pick<StudyRow, "yearly"> {
-  const year = years?.find((each) => each.normal === conditionName(normal.condition));
+  tolerance: Tolerance | undefined,
+): Pick<StudyRow, "yearly" | "overlap"> {
+  const year = study.years?.find((each) => each.normal === conditionName(normal.condition));
   if (year === undefined) return {};
+  const measures = measuresToTake(study);
   const own = [...estimatesOf.keys()].filter(({ candidate }) => candidate === normal.candidate);
+  const incidentCells = year.incidents.map(({ condition, perYear }) => {
+    return { perYear, cell: own.find((each) => conditionName(each.condition) === condition) as StudyCell };
+  });
   const estimateOf = (cell: StudyCell, name: string): Estimate =>
     estimatesOf.get(cell)?.[measures.indexOf(name)] as Estimate;
   function partOf(cell: StudyCell, name: string): YearPart {
@@ -167,19 +194,32 @@ function yearlyOf(
       seconds: sumOf(cell.runs, ({ windowSeconds = 0 }) => windowSeconds) / cell.runs.length,
     };
   }
-  const entries = YEARLY_MEASURES.filter((name) => measures.includes(name)).map((name) => {
-    const incidents = year.incidents.map(({ condition, perYear }) => {
-      const cell = own.find((each) => conditionName(each.condition) === condition) as StudyCell;
-      return {
-        ...partOf(cell, name),
-        perYear,
-        recovery: estimateOf(cell, "time-to-recover"),
-        lastingFailures: lastingFailuresOf(endingsOf(cell), endingsOf(normal)),
-      };
-    });
-    return [name, yearlyAvailability(partOf(normal, name), incidents)] as const;
+  const { cluster } = normal.condition.scenarios.get(normal.candidate.setting) as Scenario;
+  const { machines, spares, replication } = cluster;
+  const downSeconds = sumOf(
+    incidentCells,
+    ({ perYear, cell }) => (perYear * sumOf(cell.runs, (run) => run.downSeconds ?? 0)) / cell.runs.length,
+  );
+  const nodeDownShare = year.nodeDownShare ?? downSeconds / (machines.length - spares.length) / YEAR_SECONDS;
+  // If the incidents give the time for which nodes are down, their runs already show the effect of a single failure.
+  const least = year.nodeDownShare === undefined ? 1 : 0;
+  const lostShare = (tolerated = 0): number =>
+    overlapShare(replication, Math.max(least, tolerated), nodeDownShare);
+  const [read, write] = [lostShare(tolerance?.readNodes), lostShare(tolerance?.writeNodes)];
+  const readShare =
+    partOf(normal, "read-availability").requestCount / partOf(normal, "availability").requestCount;
+  const overlaps = [readShare * read + (1 - readShare) * write, read, write];
+  const entries = YEARLY_MEASURES.flatMap((name, index) => {
+    if (!study.measures.includes(name)) return [];
+    const incidents = incidentCells.map(({ cell, perYear }) => ({
+      ...partOf(cell, name),
+      perYear,
+      recovery: estimateOf(cell, "time-to-recover"),
+      lastingFailures: lastingFailuresOf(endingsOf(cell), endingsOf(normal)),
+    }));
+    return [[name, yearlyAvailability(partOf(normal, name), incidents, overlaps[index] as number)] as const];
   });
-  return { yearly: Object.fromEntries(entries) };
+  return { yearly: Object.fromEntries(entries), overlap: { nodeDownShare, read, write } };
 }
 
 function endingsOf({ runs }: StudyCell): RunTail[] {
@@ -193,10 +233,7 @@ function unsupportedIn({ runs }: StudyCell): string[] {
 function tallyFaults(runs: readonly SeedResult[]): Pick<StudyRow, "overBudgetCount" | "droppedFaults"> {
   const overBudgetCount = runs.filter(({ isOverBudget }) => isOverBudget === true).length;
   const reasons = runs.flatMap(({ dropReasons = [] }) => dropReasons);
-  const droppedFaults = [...groupBy(reasons, (reason) => reason)].map(([reason, { length }]) => ({
-    reason,
-    runCount: length,
-  }));
+  const droppedFaults = [...countEach(reasons)].map(([reason, runCount]) => ({ reason, runCount }));
   return {
     ...(overBudgetCount > 0 && { overBudgetCount }),
     ...(droppedFaults.length > 0 && { droppedFaults }),
@@ -219,22 +256,6 @@ function tallyBroken(runs: readonly SeedResult[]): BrokenTally[] {
 function tallyFailed(runs: readonly SeedResult[]): StudyRow["failed"] {
   const failed = runs.flatMap(({ seed, error }) => (error === null ? [] : [{ seed, why: error }]));
   return { count: failed.length, first: failed[0] ?? null };
-}
-
-function addCurves(all: readonly Curves[]): Curves {
-  const sum = (name: keyof Curves): number[] =>
-    (all[0]?.[name] ?? []).map((_, bin) =>
-      all.reduce((total, curves) => total + (curves[name][bin] ?? 0), 0),
-    );
-  return {
-    hits: sum("hits"),
-    staleHits: sum("staleHits"),
-    called: sum("called"),
-    answered: sum("answered"),
-    found: sum("found"),
-    foundStale: sum("foundStale"),
-    faulty: sum("faulty"),
-  };
 }
 
 function latencies(figures: readonly Figure[]): (number | null)[] {

@@ -8,10 +8,17 @@ export type BoundOutcome = "met" | "missed" | "undecided" | "no-evidence";
 
 /** Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would meet it too. */
 export function verdictOf(bound: Bound, estimate: Estimate): BoundOutcome {
+  if (dependsOnSpeed(bound, estimate)) return "undecided";
   const verdict = measuredVerdict(bound, estimate);
   if (verdict !== "met" || estimate.shortRun === undefined) return verdict;
   const { atMost } = estimate.shortRun;
   return atMost !== undefined && meets(bound, atMost) ? "met" : "undecided";
+}
+
+/** Whether a computer whose speed is within the calibration's error would get another verdict. */
+export function dependsOnSpeed(bound: Bound, estimate: Estimate): boolean {
+  const all = [estimate, ...(estimate.atOtherSpeeds ?? [])];
+  return new Set(all.map((each) => measuredVerdict(bound, each))).size > 1;
 }
 
 /** A bound is met or missed if the whole 95% interval lies on one side of its limit. A worst case must hold in every run. */

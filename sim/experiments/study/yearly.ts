@@ -22,8 +22,27 @@ interface Incident extends YearPart {
   readonly lastingFailures: ShortRun | undefined;
 }
 
-/** Combines the availabilities, weighted by requests. The interval ends are combined in the same way, which errs on the wide side. */
-export function yearlyAvailability(normal: YearPart, incidents: readonly Incident[]): Estimate {
+export type Overlap = Readonly<Record<"nodeDownShare" | "read" | "write", number>>;
+
+/** The probability that more than `tolerated` replicas are down at once, if they fail independently. */
+export function overlapShare(replicas: number, tolerated: number, downShare: number): number {
+  // `exactly[k]` is the probability that k of the replicas so far are down.
+  let exactly = [1];
+  for (let count = 0; count < replicas; count++)
+    exactly = [...exactly, 0].map((share, k, all) => share * (1 - downShare) + (all[k - 1] ?? 0) * downShare);
+  return sumOf(exactly.slice(tolerated + 1), Number);
+}
+
+/**
+ * Combines the availabilities, weighted by requests. The interval ends are combined in the same way, which errs on the wide side.
+ *
+ * @param overlap the share of the year in which too many replicas are down at once, which the runs do not show
+ */
+export function yearlyAvailability(
+  normal: YearPart,
+  incidents: readonly Incident[],
+  overlap: number,
+): Estimate {
   // Give no figure if an outage outlasts its run, because its length is unknown.
   const endlessCount = sumOf(incidents, ({ recovery }) => recovery.endlessCount ?? 0);
   if (endlessCount > 0) return { ...NO_ESTIMATE, endlessCount };
@@ -36,7 +55,8 @@ export function yearlyAvailability(normal: YearPart, incidents: readonly Inciden
       parts,
       ({ perYear, requestCount, availability }) =>
         perYear * requestCount * (availability[field] ?? Number.NaN),
-    ) / total;
+    ) *
+    ((1 - overlap) / total);
   const shortRun = [
     ...parts.map(({ availability }) => availability.shortRun),
     ...incidents.map(({ lastingFailures }) => lastingFailures),

@@ -20,6 +20,7 @@ story: Why.
 policies: [abd, quorum]
 faults: { none: [], crash: [{ kind: crash }] }
 measures: [messages, ${bound.split(" ")[0]}]
+cost: messages
 bounds: ["${bound}"]
 `;
   const loaded = loadStudy(text, "s.yaml", knownNames);

@@ -59,7 +59,7 @@ describe("loadStudy", () => {
   test("picks measures that need no clients, and rejects availability, when there are no clients", () => {
     const text = "name: s\nstory: Why.\nscenario: { workload: { clients: 0 } }\npolicies: [abd]\n";
     const loaded = loadStudy(text, "s.yaml", knownNames);
-    expect(loaded).toMatchObject({ ok: true, value: { measures: ["broken-keys", "messages"] } });
+    expect(loaded).toMatchObject({ ok: true, value: { measures: ["broken-keys", "messages", "cpu-time"] } });
     expect(problemsOf(`${text}measures: [availability]\n`)).toEqual([
       expect.stringMatching(
         /measures\[0\]: availability: nothing to measure .* the scenario has no operations/,

@@ -25,7 +25,7 @@ sweeps:
     plots: [{ x: throughput, y: read-p50 }]
   world:
     points:
-      wide: { network: { regions: { jitter: 0%, roundTrips: { us: { eu: 70ms, asia: 150ms }, eu: { asia: 200ms } } } } }
+      wide: { cpu: none, network: { regions: { jitter: 0%, roundTrips: { us: { eu: 70ms, asia: 150ms }, eu: { asia: 200ms } } } } }
     plots: [availability]
 `;
 

@@ -4,7 +4,22 @@ import { sumOf } from "../../kernel/collections.ts";
 import { type Figure, ratio, value } from "./measure.ts";
 import { dueUsOf, isAnswered, receivedUsOf, workloadOperations } from "./workload-operations.ts";
 
-type Cost = "messages" | "bytes" | "syncs";
+/** Round prices of the size that cloud providers charge. Only their ratio decides which policy is cheaper. */
+export const DOLLARS = { perCpuHour: 0.04, perGigabyte: 0.02 };
+
+/** Each cost of some work. It is undefined if it was not measured. */
+const COSTS = {
+  messages: ({ messages }) => messages,
+  bytes: ({ bytes }) => bytes,
+  syncs: ({ syncs }) => syncs,
+  crossZoneBytes: ({ crossZoneBytes }) => crossZoneBytes,
+  cpuMs: ({ cpuUs }) => (cpuUs.length === 0 ? undefined : sumOf(cpuUs, Number) / 1000),
+  nanodollars: ({ cpuUs, crossZoneBytes }) =>
+    cpuUs.length === 0 || crossZoneBytes === undefined
+      ? undefined
+      : (sumOf(cpuUs, Number) / 3.6) * DOLLARS.perCpuHour + crossZoneBytes * DOLLARS.perGigabyte,
+} satisfies Record<string, (work: Omit<Work, "durationUs">) => number | undefined>;
+export type Cost = keyof typeof COSTS;
 
 /** The work done in the measurement window, or in the whole run if the plan has no window. */
 function workOf({
@@ -32,11 +47,12 @@ export function costPerSuccess(cost: Cost): (outcome: Outcome) => Figure {
       statistics.window === undefined
         ? statistics.operations.ok
         : workloadOperations(record).filter(isAnswered).length;
-    return ratio(workOf(outcome)[cost], successes);
+    const amount = COSTS[cost](workOf(outcome));
+    return amount === undefined ? ratio(0, 0) : ratio(amount, successes);
   };
 }
 
-export function idleCostPerSecond(cost: Cost): (outcome: Outcome) => Figure {
+export function idleCostPerSecond(cost: "messages" | "bytes"): (outcome: Outcome) => Figure {
   return ({ idle }) => ratio(idle?.[cost] ?? 0, (idle?.durationUs ?? 0) / 1_000_000);
 }
 
@@ -71,6 +87,10 @@ export function throughput({ record }: Outcome): Figure {
 /** The CPU time of the busiest machine, divided by the mean. Null if the scenario has no CPU costs. */
 export function cpuSkew(outcome: Outcome): Figure {
   return skewOf(workOf(outcome).cpuUs);
+}
+
+export function cpuUtilisation({ statistics: { window, cpuUs } }: Outcome): Figure {
+  return value(cpuUs === undefined ? null : (window?.utilisation ?? null));
 }
 
 function skewOf(amounts: readonly number[]): Figure {

@@ -11,8 +11,11 @@ import {
   writeLatency,
 } from "./availability.ts";
 import {
+  type Cost,
   costPerSuccess,
   cpuSkew,
+  cpuUtilisation,
+  DOLLARS,
   idleCostPerSecond,
   loadSkew,
   recordsHeld,
@@ -29,7 +32,8 @@ import {
   writeOutage,
 } from "./recovery.ts";
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
-import type { Measure, Need } from "./measure.ts";
+import type { Measure, Need, Unit } from "./measure.ts";
+import { TOLERANCES } from "./tolerance.ts";
 import { withSampling } from "./sampled.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
 import { goodput, oldestOriginRead, originLoad, originStaleReads, peakOriginLoad } from "./origin.ts";
@@ -57,14 +61,7 @@ type Definition = Omit<Measure, "better"> & Partial<Pick<Measure, "better">>;
 /** All measures that policies can be compared by and that bounds can refer to. Register a new measure here. */
 const DEFINITIONS: readonly Definition[] = [
   ...LATENCIES.flatMap(([name, what, figure, needs]) =>
-    QUANTILES.map(([label, quantile]): Definition => ({
-      name: `${name}-${label}`,
-      summary: `Latency that ${percent(quantile)} of the ${what} do not exceed, from their due time; failures rank last.`,
-      unit: "ms",
-      figure,
-      quantile,
-      needs,
-    })),
+    percentiles(name, `${what} do not exceed, from their due time; failures rank last`, figure, needs),
   ),
   share("availability", "Share of operations that succeeded within the deadline.", availability, [
     "operations",
@@ -122,21 +119,13 @@ const DEFINITIONS: readonly Definition[] = [
     figure: behindBy(count),
     needs: READS,
   })),
-  {
-    name: "stale-age-p50",
-    summary: "Median staleness of stale hits: the time since the returned value was replaced.",
+  ...[50, 99].map((rank): Definition => ({
+    name: `stale-age-p${rank}`,
+    summary: `The ${rank}th percentile of the staleness of stale hits: the time since the returned value was replaced.`,
     unit: "ms",
     figure: staleAge,
-    quantile: 0.5,
-  },
-  {
-    name: "stale-age-p99",
-    summary:
-      "The 99th percentile of the staleness of stale hits: the time since the returned value was replaced.",
-    unit: "ms",
-    figure: staleAge,
-    quantile: 0.99,
-  },
+    quantile: rank / 100,
+  })),
   {
     name: "stale-age-max",
     summary: "Time since the value of the stalest hit of a run was replaced.",
@@ -172,18 +161,8 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "per thousand",
     figure: expiredKeys,
   },
-  {
-    name: "messages",
-    summary: "Messages sent for each successful operation, background work included.",
-    unit: "messages",
-    figure: costPerSuccess("messages"),
-  },
-  {
-    name: "bytes",
-    summary: "Bytes sent for each successful operation, background work included.",
-    unit: "bytes",
-    figure: costPerSuccess("bytes"),
-  },
+  perOperation("messages", "Messages sent", "messages", "messages"),
+  perOperation("bytes", "Bytes sent", "bytes", "bytes"),
   {
     name: "load-skew",
     summary: "The most messages that arrived at one machine, divided by the mean of all machines.",
@@ -222,23 +201,14 @@ const DEFINITIONS: readonly Definition[] = [
     isOfRun: true,
     needs: ["faults"],
   },
-  {
-    name: "read-outage",
-    summary: "The longest period during or after a fault in which reads were attempted and failed.",
+  ...LATENCIES.map(([name, what]): Definition => ({
+    name: `${name}-outage`,
+    summary: `The longest period during or after a fault in which ${what} were attempted and failed.`,
     unit: "ms",
-    figure: readOutage,
+    figure: name === "read" ? readOutage : writeOutage,
     isOfRun: true,
     needs: ["faults"],
-  },
-  {
-    name: "write-outage",
-    summary:
-      "The longest period during or after a fault in which operations other than reads were attempted and failed.",
-    unit: "ms",
-    figure: writeOutage,
-    isOfRun: true,
-    needs: ["faults"],
-  },
+  })),
   {
     name: "failover-gap",
     summary: "The longest wait for the first write of a key after a fault began.",
@@ -264,12 +234,7 @@ const DEFINITIONS: readonly Definition[] = [
     isOfRun: true,
     needs: ["cpu"],
   },
-  {
-    name: "syncs",
-    summary: "Syncs of all disks for each successful operation, background work included.",
-    unit: "syncs",
-    figure: costPerSuccess("syncs"),
-  },
+  perOperation("syncs", "Syncs of all disks", "syncs", "syncs"),
   ...(["messages", "bytes"] as const).map((cost): Definition => ({
     name: `idle-${cost}`,
     summary: `How many ${cost} the cluster sends each second without clients and faults.`,
@@ -278,15 +243,8 @@ const DEFINITIONS: readonly Definition[] = [
     companion: "idle",
   })),
   ...LATENCIES.flatMap(([name, what, latency, needs]) => {
-    const figure = ofSuccesses(latency);
-    return QUANTILES.map(([label, quantile]): Definition => ({
-      name: `${name}-ok-${label}`,
-      summary: `Latency that ${percent(quantile)} of the successful ${what} do not exceed; failures are left out.`,
-      unit: "ms",
-      figure,
-      quantile,
-      needs,
-    }));
+    const ending = `successful ${what} do not exceed; failures are left out`;
+    return percentiles(`${name}-ok`, ending, ofSuccesses(latency), needs);
   }),
   {
     name: "goodput",
@@ -337,16 +295,27 @@ const DEFINITIONS: readonly Definition[] = [
     isOfRun: true,
     needs: ["origin", ...READS],
   },
+  { ...perOperation("cpu-time", "CPU time of all machines", "ms", "cpuMs"), needs: ["cpu"] },
+  perOperation("cross-zone-bytes", "Bytes sent between zones", "bytes", "crossZoneBytes"),
+  {
+    name: "price",
+    summary: `Cost of a billion operations, at $${DOLLARS.perCpuHour} per CPU hour and $${DOLLARS.perGigabyte} per GB between zones.`,
+    unit: "dollars",
+    figure: costPerSuccess("nanodollars"),
+    needs: ["cpu"],
+  },
+  {
+    name: "cpu-utilisation",
+    summary: "Share of its busiest second in which the busiest machine was working.",
+    unit: "share",
+    figure: cpuUtilisation,
+    needs: ["cpu"],
+  },
+  ...TOLERANCES,
 ];
 
 export const measures: readonly Measure[] = withSampling(
-  DEFINITIONS.map(({ name, summary, unit, better = "less", ...others }) => ({
-    name,
-    summary,
-    unit,
-    better,
-    ...others,
-  })),
+  DEFINITIONS.map((each) => ({ better: "less", ...each })),
 );
 
 /** Finds a measure of `measures`, or t-visibility for any other time below 100 s, such as `t-visibility-25ms`. */
@@ -366,6 +335,23 @@ export function visibilityMeasure(ms: number): Measure {
 
 function share(name: string, summary: string, figure: Measure["figure"], needs: readonly Need[]): Measure {
   return { name, summary, unit: "share", better: "more", figure, needs };
+}
+
+function percentiles(
+  name: string,
+  end: string,
+  figure: Measure["figure"],
+  needs: readonly Need[],
+): Definition[] {
+  return QUANTILES.map(([label, quantile]) => {
+    const summary = `Latency that ${percent(quantile)} of the ${end}.`;
+    return { name: `${name}-${label}`, summary, unit: "ms", figure, quantile, needs };
+  });
+}
+
+function perOperation(name: string, what: string, unit: Unit, cost: Cost): Definition {
+  const summary = `${what} for each successful operation, background work included.`;
+  return { name, summary, unit, figure: costPerSuccess(cost) };
 }
 
 function percent(share: number): string {

@@ -44,7 +44,9 @@ export type Unit =
   | "ops/s"
   | "messages/s"
   | "bytes/s"
-  | "syncs";
+  | "syncs"
+  | "failures"
+  | "dollars";
 
 /** A quantity that policies can be compared by, with the function that computes it for a run. */
 export interface Measure {

@@ -1,6 +1,7 @@
 /** Adjusts measures for runs that simulate only a sample of their keys. */
 import { memoized } from "../../kernel/collections.ts";
 import { type Figure, type Measure, ratio, samples, value } from "./measure.ts";
+import { TOLERANCES } from "./tolerance.ts";
 
 /** Measures that need no correction, because all sampled requests have the same weight, and the origin records unsampled counts. */
 const UNCHANGED: ReadonlySet<string> = new Set([
@@ -8,6 +9,7 @@ const UNCHANGED: ReadonlySet<string> = new Set([
   "hit-ratio",
   "origin-load",
   "time-to-recover",
+  ...TOLERANCES.map(({ name }) => name),
 ]);
 const SCALED: ReadonlySet<string> = new Set(["goodput", "throughput"]);
 

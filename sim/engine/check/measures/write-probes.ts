@@ -52,10 +52,10 @@ export function probedPlan(outcome: Outcome, system: System): Plan | null {
   const writes = attempts.filter((each) => writeOf(each) !== null);
   if (writes.length === 0) return null;
 
-  // If the plan simulates CPU costs, the second run must have about the same load as the first. So it repeats fewer of the
+  // If CPU time could become scarce, the second run must have about the same load as the first. So it repeats fewer of the
   // writes, and keeps the original reads.
-  const hasCpu = plan.cpu !== undefined;
-  const stride = Math.max(hasCpu ? EARLIER_WRITES_MAX + 1 : 1, Math.ceil(writes.length / PROBES_MAX));
+  const isBusy = plan.cpu !== undefined && (outcome.statistics.window?.utilisation ?? 1) > 0.15;
+  const stride = Math.max(isBusy ? EARLIER_WRITES_MAX + 1 : 1, Math.ceil(writes.length / PROBES_MAX));
   const repeated = (
     operation: Operation,
     asked: OperationChoice | null,
@@ -73,7 +73,7 @@ export function probedPlan(outcome: Outcome, system: System): Plan | null {
     ...plan.operations.filter(
       ({ atMs, afterMs }) => atMs < (plan.measuredFromMs ?? 0) && afterMs === undefined,
     ),
-    ...attempts.filter((each) => hasCpu && isGet(each)).map((each) => repeated(each, null, each.key)),
+    ...attempts.filter((each) => isBusy && isGet(each)).map((each) => repeated(each, null, each.key)),
   ];
   const successes = byKey(attempts.filter(({ result }) => result === "ok"));
   const acknowledged = byKey(writes.filter(({ result }) => result === "ok"));

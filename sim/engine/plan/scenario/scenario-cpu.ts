@@ -4,8 +4,8 @@ import { duration } from "../../world/quantities/quantity.ts";
 import { type Calibration, handlersOf } from "./calibration.ts";
 
 export interface ScenarioCpu extends CpuCosts {
-  /** The calibration file. `content` is set once the file has been read. */
-  readonly calibration?: { readonly file: string; readonly content?: Calibration };
+  /** The calibration file. `content` is set once the file has been read. `isDefault` marks the shipped file in a study. */
+  readonly calibration?: { readonly file: string; readonly content?: Calibration; readonly isDefault?: true };
 }
 
 const cost = duration.prefault("0ms");
@@ -31,7 +31,9 @@ export const scenarioCpu = z
     kilobyte: cost.describe("Additional CPU time per 1,000 bytes of a message."),
     sync: cost.describe("CPU time per disk sync, excluding the wait for it (disk.sync)."),
   })
-  .describe("CPU time. Each machine has one thread, for which work queues. Default: work takes no time.")
+  .describe(
+    "CPU time. Each machine has one thread, for which work queues. Default: work takes no time, except in a study.",
+  )
   .refine(
     ({ calibration, operation, message, kilobyte, sync }) =>
       calibration === undefined || operation + message + kilobyte + sync === 0,
@@ -47,7 +49,7 @@ export const scenarioCpu = z
   }));
 
 /**
- * The costs for the plans of a policy.
+ * The costs for the plans of a policy. A policy that the default calibration lacks borrows the costs of `quorum`.
  *
  * @throws RangeError if the calibration lacks the policy, or has not been read
  */
@@ -59,7 +61,7 @@ export function cpuCostsOf({ calibration, ...costs }: ScenarioCpu, policy: strin
       `the calibration ${file} has not been read: load the scenario's files with createRecordingReader first`,
     );
   }
-  const handlers = handlersOf(content, policy);
+  const handlers = handlersOf(content, policy) ?? (calibration.isDefault && handlersOf(content, "quorum"));
   if (handlers === undefined) {
     throw new RangeError(
       `the calibration ${file} has no costs of ${policy}, only of ${Object.keys(content.policies).join(", ")}: ` +

@@ -11,7 +11,7 @@ interface Sent {
 }
 
 export interface FrameNotes {
-  sent(machine: Endpoint, frame: Uint8Array): void;
+  sent(machine: Endpoint, to: string, frame: Uint8Array): void;
   arrived(machine: Endpoint, frame: Uint8Array): void;
 }
 
@@ -51,7 +51,7 @@ export class CarriedFrames {
     const event = kernel.isTracing
       ? kernel.trace("net.send", from, { to, message: this.describe(frame) })
       : -1;
-    this.notes.sent(machine, frame);
+    this.notes.sent(machine, to, frame);
     pushTo(this.underWay, `${from}>${to}`, { frame, event });
   }
 

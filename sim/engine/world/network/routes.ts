@@ -2,6 +2,7 @@ import type { Kernel } from "../../kernel/kernel.ts";
 import { createLink, type Endpoint, type Link } from "./link.ts";
 import { type LinkCondition, LinkConditions } from "./link-conditions.ts";
 import { linkSettings, type LinkSettings, type NetworkOptions } from "./network-settings.ts";
+import { createPlaces, type Places } from "./places.ts";
 import { Transit } from "./transit.ts";
 
 /**
@@ -13,6 +14,7 @@ import { Transit } from "./transit.ts";
 export class Routes {
   readonly endpoints: readonly Endpoint[];
   readonly transit: Transit;
+  readonly places: Places;
   private readonly indexOf: ReadonlyMap<string, number>;
   private readonly settingsOf: (from: string, to: string) => LinkSettings;
   readonly conditions = new LinkConditions();
@@ -27,6 +29,7 @@ export class Routes {
   ) {
     const machines = endpoints.map(({ id }) => id);
     this.endpoints = endpoints;
+    this.places = createPlaces(machines, options.zones);
     this.indexOf = new Map(machines.map((id, index) => [id, index]));
     const between = linkSettings(machines, options);
     const settingsOf = (from: string, to: string): LinkSettings =>

@@ -460,6 +460,28 @@ describe("cost", () => {
     await expectMeasures(writes({}, { cpu: { operation: "1ms" } }), { "cpu-skew": 3 });
   });
 
+  test("ten writes a second that take 1 ms each use 1% of their machine", async () => {
+    const plan = writes({}, { cpu: { operation: "1ms" } });
+    // A billion milliseconds are 277.8 hours.
+    await expectMeasures(plan, {
+      "cpu-time": [1, 0.02],
+      "cpu-utilisation": [0.01, 0.001],
+      price: [277.8 * 0.04, 0.2],
+    });
+  });
+
+  test("one of two copies of a value leaves the zone, whose loss stops the cluster", async () => {
+    const cluster = { zones: { a: ["n1", "n2"], b: ["n3"] } };
+    await expectMeasures(writes({ valueLength: 10_000 }, { cluster, cpu: {} }), {
+      "cross-zone-bytes": [10_000, 250],
+      price: [10_000 * 0.02, 5],
+      "read-node-tolerance": 1,
+      "write-node-tolerance": 1,
+      "read-zone-tolerance": 0,
+      "write-zone-tolerance": 0,
+    });
+  });
+
   test("failed operations add to the cost of successful ones", async () => {
     // Every other write times out before its round trip of 10 ms.
     const plan = writes({});
