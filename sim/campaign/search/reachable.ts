@@ -2,7 +2,7 @@ import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { FoundSubject } from "../../engine/registry/registry.ts";
 import type { Job } from "../../engine/registry/job.ts";
 import { listCases } from "../../engine/plan/draw/simple-cases.ts";
-import { CASE_FEATURES, caseName } from "../../engine/world/faults/simple-case.ts";
+import { caseName } from "../../engine/world/faults/simple-case.ts";
 
 /**
  * The sorted coverage features that a job's runs could reach: the scenario's faults, and the system's hook points and messages
@@ -38,8 +38,5 @@ export function reachableIn(
       ...named("crash point", ambushes.length > 0 ? Object.keys(crashpoints) : []),
     ]),
   ].sort();
-  return [
-    ...features,
-    ...listCases(scenario, system, policy).map((each) => CASE_FEATURES.met + caseName(each)),
-  ];
+  return [...features, ...listCases(scenario, system, policy).map((each) => `case/${caseName(each)}`)];
 }

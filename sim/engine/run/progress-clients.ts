@@ -63,10 +63,6 @@ export function createProgressClients(
     return isFull && audit !== null ? { f: audit, key: "progress-unwritten" } : undefined;
   }
 
-  function primariesOf(key: string, made: Plan): readonly string[] {
-    return needsPrimary ? (system.primaries?.(key, made) ?? system.owners(key, made)?.slice(0, 1) ?? []) : [];
-  }
-
   /**
    * Picks a key that the workload has not used, so that the workload's keys keep the state in which the faults left them. Prefers
    * a key that has a replica among `outsiders` (the machines outside the quorum), but whose primary is in the quorum.
@@ -77,7 +73,8 @@ export function createProgressClients(
     if (outsiders.length === 0) return names[0] as string;
     const made = planNow();
     const isOutside = (owner: string): boolean => outsiders.includes(owner);
-    const isServed = (key: string): boolean => !primariesOf(key, made).some(isOutside);
+    const isServed = (key: string): boolean =>
+      !primariesOf({ system, guarantees }, key, made).some(isOutside);
     const missesReplica = (key: string): boolean =>
       isServed(key) && (system.owners(key, made) ?? []).some(isOutside);
     return names.find(missesReplica) ?? names.find(isServed) ?? (names[0] as string);
@@ -89,9 +86,21 @@ export function createProgressClients(
     isNeeded(machine, members) {
       if (!needsPrimary || !system.workload.isKeyed) return false;
       const made = planNow();
-      return members.some((home) => namesOf(home).every((key) => primariesOf(key, made).includes(machine)));
+      return members.some((home) =>
+        namesOf(home).every((key) => primariesOf({ system, guarantees }, key, made).includes(machine)),
+      );
     },
   };
+}
+
+/** The machines without which the key's operations cannot succeed, if the policy declares that it needs a primary. */
+export function primariesOf(
+  { system, guarantees }: Pick<Simulation, "system" | "guarantees">,
+  key: string,
+  plan: Plan,
+): readonly string[] {
+  if (guarantees?.faultBudget?.needs !== "primary") return [];
+  return system.primaries?.(key, plan) ?? system.owners(key, plan)?.slice(0, 1) ?? [];
 }
 
 function namesOf(machine: string): string[] {

@@ -58,7 +58,7 @@ test("under a time budget, every case runs before a scenario with a far higher w
 });
 
 test("the report counts against the whole list, and names the cases that did not run or were not set up", () => {
-  const features = ["case-lost/vote", "case-unmet/a", "case-unmet/b", "case/a"].map((name) => [name, 1]);
+  const features = ["case-begun/a", "case-begun/b", "case-lost/vote", "case/a"].map((name) => [name, 1]);
   const row = {
     policy: "abd",
     reachable: ["fault/term", ...Array.from("abcdef", (name) => `case/${name}`)],
@@ -75,7 +75,9 @@ test("the report counts against the whole list, and names the cases that did not
       lostMessages: ["vote"],
     },
   ]);
-  expect(caseTexts(listed, false)).toEqual([
-    "Simple cases under abd: 1 of 6 ran. Not run: c; d; e; and 1 more (see --full). Could not be set up: b.",
+  expect(caseTexts([row], false)).toEqual([
+    "Simple cases under abd: 1 of 6 ran.",
+    "Not run under abd: c; d; e; and 1 more (see --full).",
+    "Not set up under abd: b.",
   ]);
 });

@@ -58,7 +58,7 @@ test("only the kinds of messages that the fault causes are lost", async () => {
 test("a case of the leader is not counted for a policy without leaders", async () => {
   const name = "the leader is cut off while idle";
   const { behaviour } = await runCase(cacheSystem, "abd", name);
-  expect(behaviour.features.filter((each) => each.startsWith("case"))).toEqual([`case-unmet/${name}`]);
+  expect(behaviour.features.filter((each) => each.startsWith("case"))).toEqual([`case-begun/${name}`]);
 });
 
 test("a failing case can be shrunk, and its explanation names the case", async () => {

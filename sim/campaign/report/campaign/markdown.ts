@@ -19,7 +19,7 @@ import { droppedFaultTexts } from "./dropped-faults.ts";
 import { campaignWarnings } from "./warnings.ts";
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { caseTexts, listedCases } from "./simple-cases.ts";
+import { caseTexts } from "./simple-cases.ts";
 
 /** GitHub drops a step's whole summary if it exceeds 1 MiB, including what the step's other commands wrote. */
 const BYTES_MAX = 1_000_000;
@@ -116,7 +116,7 @@ function summaryOf(
       item(warningTitle(warning), warning.summary, warning.replay, { story: warning.diagnosis ?? null }),
     ),
     ...[
-      ...caseTexts(listedCases(document.rows), true),
+      ...caseTexts(document.rows, true),
       ...campaignWarnings(document.rows),
       ...droppedFaultTexts(document.rows),
       ...evidenceTexts(document.rows),

@@ -12,7 +12,7 @@ import { listedFindings } from "./outputs.ts";
 import { isFailure, verdictText } from "./verdict.ts";
 import { campaignWarnings } from "./warnings.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { caseTexts, listedCases } from "./simple-cases.ts";
+import { caseTexts } from "./simple-cases.ts";
 
 const text = z.string();
 const WARNINGS_MAX = 20;
@@ -33,11 +33,7 @@ export const runResultSchema = z
       .enum(["ok", "failed", "partial"])
       .describe("partial: the campaign was stopped early, and nothing had failed."),
     summary: text,
-    tested: z
-      .array(text)
-      .describe(
-        "For services: what worked, and which kinds of bugs were looked for. For policies: a complete list of simple cases.",
-      ),
+    tested: z.array(text).describe("What worked, the kinds of bugs looked for, and the simple cases run."),
     notTested: z.array(text).describe("What the verdict says nothing about."),
     evidence: z
       .array(evidenceSchema.extend({ subject: text }))
@@ -75,17 +71,12 @@ export function runResult(
   details?: ReportDetails,
 ): z.infer<typeof runResultSchema> {
   const { rows, isComplete, keptPlans } = document;
-  const lines = details?.testedLines(rows) ?? [];
+  const lines = [...(details?.testedLines(rows) ?? []), ...caseTexts(rows, true)];
   const isGap = (line: string): boolean => line.startsWith("Not ");
   const untested = rows.flatMap(({ scenario, tally }) =>
     untestedReasons(tally)
       .slice(0, 1)
       .map(({ example }) => `${scenario} tested nothing: ${example}`),
-  );
-  const cases = listedCases(rows);
-  const openCases = caseTexts(
-    cases.filter(({ ranCount, caseCount }) => ranCount < caseCount),
-    true,
   );
   const evidence = Array.from(evidenceBySubject(rows), ([subject, sum]) => ({ subject, ...sum }));
   return {
@@ -93,13 +84,8 @@ export function runResult(
     version: 1,
     verdict: isFailure(document, comparison) ? "failed" : isComplete ? "ok" : "partial",
     summary: verdictText(document, comparison),
-    tested: [
-      ...lines.filter((line) => !isGap(line)),
-      ...caseTexts(cases, true).filter((each) => !openCases.includes(each)),
-    ],
-    notTested: [
-      ...new Set([...lines.filter(isGap), ...notes, ...untested, ...openCases, ...campaignWarnings(rows)]),
-    ],
+    tested: lines.filter((line) => !isGap(line)),
+    notTested: [...new Set([...lines.filter(isGap), ...notes, ...untested, ...campaignWarnings(rows)])],
     ...(evidence.length > 0 && { evidence }),
     findings: listedFindings(document, comparison).map((finding) => {
       const { id, kind, isKnown, scenarios, routes = [] } = finding;

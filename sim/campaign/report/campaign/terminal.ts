@@ -31,7 +31,7 @@ import { renderWarnings } from "./warnings.ts";
 import { isTrialScenario } from "../../trials/trials.ts";
 import { wrap } from "../text/wrap.ts";
 import type { ReportDetails } from "./report-details.ts";
-import { caseTexts, listedCases } from "./simple-cases.ts";
+import { caseTexts } from "./simple-cases.ts";
 
 export interface TerminalOptions {
   readonly document: CampaignDocument;
@@ -79,7 +79,7 @@ export function renderCampaign(
     "",
     ...tableOf(document, findings, isFull, page),
     ...progressLines(rows, page),
-    ...caseTexts(listedCases(rows), isFull).flatMap((text) => wrap(visible(text), page.width)),
+    ...caseTexts(rows, isFull).flatMap((text) => wrap(visible(text), page.width)),
     ...[...evidenceTexts(rows), ...(isFull ? evidenceDetails(rows) : [])]
       .flatMap((text) => wrap(visible(text), page.width))
       .map(page.style.faint),

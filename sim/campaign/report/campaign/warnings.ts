@@ -84,7 +84,7 @@ export function renderWarnings(document: CampaignDocument, page: Page): string[]
 }
 
 /** The `name` part of every coverage feature of the form `kind/name` in these rows. */
-function namesOf(kind: string, rows: readonly CampaignRow[]): ReadonlySet<string> {
+export function namesOf(kind: string, rows: readonly CampaignRow[]): ReadonlySet<string> {
   const features = rows.flatMap(({ tally }) => tally.behaviour.features.map(([feature]) => feature));
   return new Set(
     features.filter((each) => each.startsWith(`${kind}/`)).map((each) => each.slice(kind.length + 1)),

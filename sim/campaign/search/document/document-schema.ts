@@ -3,7 +3,7 @@ import { MONITOR_LEVELS } from "../../../engine/contract/monitor-level.ts";
 import { parseBound } from "../../../engine/check/measures/bounds.ts";
 import { TESTED_LISTS } from "../../../engine/contract/tested.ts";
 import { FINDING_KINDS } from "../findings.ts";
-import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
+import { DOCUMENT_KIND, DOCUMENT_VERSION, listedCasesSchema } from "./document.ts";
 import { suspectSchema, DAMAGES, IMPACTS, TRIAL_FAULTS } from "../../trials/trials.ts";
 import { codeSchema, reportedStorySchema, diagnosisSchema } from "../diagnosis.ts";
 
@@ -456,19 +456,7 @@ export const documentSchema = z
       )
       .optional()
       .describe("The warnings of built-in checks, each once; made from the rows."),
-    simpleCases: z
-      .array(
-        z.strictObject({
-          policy: name,
-          caseCount: count.describe("The length of the list of simple cases."),
-          ranCount: count.describe("The cases whose fault met its role and its moment."),
-          notRun: z.array(text),
-          notSetUp: z.array(text).describe("The cases whose role or moment never came about."),
-          lostMessages: z.array(text).describe("The kinds of messages that were lost once during a fault."),
-        }),
-      )
-      .optional()
-      .describe("For each policy: the count against its list of simple cases; made from the rows."),
+    simpleCases: z.array(listedCasesSchema).optional().describe("For each policy; made from the rows."),
     tested: z
       .array(
         z.strictObject({

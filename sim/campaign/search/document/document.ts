@@ -2,6 +2,7 @@
  * The report of a campaign or of a part of it, as plain JSON. It is written to a file, merged with the other
  * parts, compared with an earlier one, and rendered in all formats for build servers.
  */
+import { z } from "zod";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { MonitorLevel } from "../../../engine/contract/monitor-level.ts";
 import type { IsExpected } from "../../../engine/registry/expected-violations.ts";
@@ -103,15 +104,16 @@ export type ListedWarning = Pick<
 >;
 
 /** How many of a policy's simple cases ran. A case counts only if its fault met its role and its moment. */
-export interface ListedCases {
-  readonly policy: string;
-  readonly caseCount: number;
-  readonly ranCount: number;
-  readonly notRun: readonly string[];
-  readonly notSetUp: readonly string[];
-  /** The kinds of messages that appeared only during a fault, and were lost. */
-  readonly lostMessages: readonly string[];
-}
+export const listedCasesSchema = z.strictObject({
+  policy: z.string(),
+  caseCount: z.int().describe("The length of the list of simple cases."),
+  ranCount: z.int().describe("The cases whose fault met its role and its moment."),
+  notRun: z.array(z.string()),
+  notSetUp: z.array(z.string()).describe("The cases whose role or moment never came about."),
+  lostMessages: z.array(z.string()).describe("The kinds of messages that were lost once during a fault."),
+});
+
+export type ListedCases = z.infer<typeof listedCasesSchema>;
 
 /** A summary of what a campaign tested in a system of services, or in one of its variants. */
 export interface ListedTested {

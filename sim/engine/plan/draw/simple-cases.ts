@@ -1,15 +1,11 @@
 /** Lists the simple cases of a policy or variant: each role, with each fault that it claims to survive, at each moment. */
 import { subjectBaseName } from "../../contract/subject-text.ts";
 import type { System } from "../../contract/system.ts";
-import {
-  CASE_FAULTS,
-  CASE_MOMENTS,
-  CASE_ROLES,
-  namesIn,
-  type SimpleCase,
-} from "../../world/faults/simple-case.ts";
+import { type SimpleCase, simpleCaseSchema } from "../../world/faults/simple-case.ts";
 import { asksForCases } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
+
+const { shape } = simpleCaseSchema;
 
 /** Returns the cases with the likeliest first, or none if the scenario does not ask for them. Seed N runs the N-th case. */
 export function listCases(
@@ -32,25 +28,23 @@ export function listCases(
     return mayCrash || (fault !== "crash" && fault !== "restart");
   }
 
-  const roles = namesIn(CASE_ROLES).filter((role) => mayCrash || role !== "restarted");
-  const cases = namesIn(CASE_FAULTS)
-    .filter(isAllowed)
-    .flatMap((fault) =>
-      roles.flatMap((role): SimpleCase[] => [
-        ...namesIn(CASE_MOMENTS).map((moment) => ({ role, fault, moment })),
-        // A clock fault comes with a partition, and causes the same messages as that partition alone.
-        ...(role === "restarted" || fault.startsWith("clock")
-          ? []
-          : [{ role, fault, moment: "idle", loses: true } as const]),
-      ]),
-    );
+  const roles = shape.role.options.filter((role) => mayCrash || role !== "restarted");
+  const cases = shape.fault.options.filter(isAllowed).flatMap((fault) =>
+    roles.flatMap((role): SimpleCase[] => [
+      ...shape.moment.options.map((moment) => ({ role, fault, moment })),
+      // A clock fault comes with a partition, and causes the same messages as that partition alone.
+      ...(role === "restarted" || fault.startsWith("clock")
+        ? []
+        : [{ role, fault, moment: "idle", loses: true } as const]),
+    ]),
+  );
   return cases.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Another moment for the same role and fault seldom finds another bug, so the moment weighs most. */
 function rankOf({ role, fault, moment, loses }: SimpleCase): number {
   // A write revokes leases, so a wrong clock does the most harm while the cluster is idle.
-  const moments = fault.startsWith("clock") ? namesIn(CASE_MOMENTS).toReversed() : namesIn(CASE_MOMENTS);
+  const moments = fault.startsWith("clock") ? shape.moment.options.toReversed() : shape.moment.options;
   const momentRank = loses === true ? 0 : moments.indexOf(moment);
-  return namesIn(CASE_FAULTS).indexOf(fault) + 3 * namesIn(CASE_ROLES).indexOf(role) + 5 * momentRank;
+  return shape.fault.options.indexOf(fault) + 3 * shape.role.options.indexOf(role) + 5 * momentRank;
 }

@@ -5,12 +5,13 @@ import type { PlanOperation } from "../../contract/plan.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { createDraw } from "../../kernel/draw.ts";
 import type { Fault } from "../../world/faults/index.ts";
-import { CASE_FEATURES, caseName, type SimpleCase } from "../../world/faults/simple-case.ts";
+import { caseName, type SimpleCase } from "../../world/faults/simple-case.ts";
 import type { TermFault } from "../../world/faults/term.ts";
 import { spareCountOf } from "../kept-fault.ts";
+import { primariesOf } from "../progress-clients.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
-import { type CaseMachines, faultsOfCase, UnusualMessageLoss } from "./case-faults.ts";
+import { faultsOfCase, loseUnusualMessages } from "./case-faults.ts";
 import type { Leaders } from "./leaders.ts";
 import { TermStage, TURNAROUND_MS } from "./stage.ts";
 
@@ -21,9 +22,10 @@ const FIRST_PROBE_MS = 5;
 /** How long a fault lasts at least if messages are lost, so that failure detectors have time to react. */
 const LASTING_MS = 2000;
 
-/** Something to wait for. It calls `resume` with its success, and the case continues in the next event. */
-type Wait = (resume: (hasSucceeded: boolean) => void) => void;
-type Steps<Result = void> = Generator<Wait, Result, boolean>;
+/** Something to wait for. The case continues in the event after the call of `resume`. */
+type Wait = (resume: () => void) => void;
+type Steps<Result = void> = Generator<Wait, Result, void>;
+type OnResponse = (hasSucceeded: boolean) => void;
 type Access = "read" | "write";
 
 export class CaseRun {
@@ -33,11 +35,11 @@ export class CaseRun {
   private readonly leaders: Leaders;
   private readonly members: readonly string[];
   private readonly stage: TermStage;
-  private readonly loss = new UnusualMessageLoss();
-  /** A copy of the term for the report, with its actual times and what happened. */
-  private readonly actual: TermFault;
   private active: Fault[] = [];
   private callCount = 0;
+  /** Whether the operations that the case waits for must succeed. They are then retried, and a failure violates liveness. */
+  private isDemanding = true;
+  private hasStalled = false;
 
   constructor(simulation: Simulation, term: TermFault, listed: SimpleCase, leaders: Leaders) {
     const members = simulation.system.workload.machines ?? membersAtFirst(simulation.plan);
@@ -47,31 +49,24 @@ export class CaseRun {
     this.leaders = leaders;
     this.members = term.order.filter((machine) => members.includes(machine));
     this.stage = new TermStage(simulation, backgroundCause(`fault/term/${term.id}`));
-    this.actual = { ...term, story: `${caseName(listed)}: not set up` };
   }
 
   schedule(onEnd: () => void): void {
-    const { simulation, term, actual, stage } = this;
-    const steps = this.steps();
+    const { simulation, term, listed, stage } = this;
+    const steps = this.steps(listed);
     const end = (): void => {
       stage.close();
       this.lift();
-      this.loss.mode = "off";
-      const lost = [...this.loss.lostKinds];
-      for (const kind of lost) simulation.observed.behaviour.happened(CASE_FEATURES.lost + kind);
-      if (lost.length > 0) actual.story += `; lost once on each link: ${lost.join(", ")}`;
-      actual.endMs = this.nowMs;
-      if (simulation.observed.triggered.has(term)) switchFault(simulation, actual, "stop");
+      steps.return();
       onEnd();
     };
-    const resume = (hasSucceeded: boolean): void => {
-      const step = steps.next(hasSucceeded);
-      if (step.done === true) end();
-      else step.value((result) => stage.after(TURNAROUND_MS, () => resume(result)));
+    const resume = (): void => {
+      const wait = this.hasStalled ? undefined : steps.next().value;
+      if (wait === undefined) end();
+      else wait(() => stage.after(TURNAROUND_MS, resume));
     };
-    if (this.listed.loses === true) this.loss.watch(simulation);
-    simulation.observed.atLeader.set(term, actual);
-    stage.after(term.startMs - this.nowMs, () => resume(true));
+    simulation.observed.behaviour.happened(`case-begun/${caseName(listed)}`);
+    stage.after(term.startMs - this.nowMs, resume);
     stage.after(term.endMs - this.nowMs, end);
   }
 
@@ -79,138 +74,118 @@ export class CaseRun {
     return this.simulation.kernel.nowUs / 1000;
   }
 
-  private *steps(): Steps {
-    const { simulation, listed, members } = this;
-    const { observed } = simulation;
-    const machines = yield* this.setUp();
-    const isOnTime = machines !== null && (yield* this.reachMoment(machines.leader));
-    const isInRole =
-      machines !== null &&
-      (this.findLeader() ?? (listed.role === "leader" ? null : machines.leader)) === machines.leader &&
-      simulation.nodes.has(machines.target);
-    const feature = isOnTime && isInRole ? CASE_FEATURES.met : CASE_FEATURES.unmet;
-    observed.behaviour.happened(feature + caseName(listed));
-    if (machines === null) return;
+  private *steps(listed: SimpleCase): Steps {
+    const { simulation, term, members } = this;
+    const { observed, nodes, system } = simulation;
+    if (members.length < 2 || !system.workload.progress || system.workload.audit === null) return;
+    yield* this.warmUp(listed);
+    if (listed.loses === true) loseUnusualMessages(simulation, term);
+    yield this.atEach(members, "read");
+    const leader = this.findLeader() ?? (members[0] as string);
+    const target = listed.role === "leader" ? leader : (members.find((each) => each !== leader) as string);
+    const isOnTime = yield* this.reachMoment(listed, leader, target);
+    const canLose = listed.loses !== true || system.createMessageNamer !== undefined;
+    const hasRole = (this.findLeader() ?? (listed.role === "leader" ? null : leader)) === leader;
+    if (isOnTime && canLose && hasRole && nodes.has(target))
+      observed.behaviour.happened(`case/${caseName(listed)}`);
 
-    const { faults, outsider } = faultsOfCase(simulation, listed, machines);
-    this.actual.startMs = this.nowMs;
-    this.actual.story = `${caseName(listed)} (${machines.target})`;
-    if (faults.length > 1) this.actual.story += `, and ${outsider} is cut off`;
-    observed.triggered.add(this.term);
-    switchFault(simulation, this.actual, "start");
-    this.loss.mode = "losing";
-    this.inject(faults);
-    if (listed.fault === "restart") yield* this.liftSoon();
-    if (listed.moment !== "writing") this.call("write", machines.leader);
-    yield this.sleep(FIRST_PROBE_MS);
-    this.probe(members);
-    yield this.sleep(BRIEF_MS);
-
-    // A restarted machine without a disk may still be recovering, so the policy has to do without it too.
-    const isRecovering = listed.role === "restarted" && !simulation.budget.isDurable;
-    const isDemanded = this.toleratesLossOf(new Set([outsider, ...(isRecovering ? [machines.target] : [])]));
-    const quorum = members.filter((machine) => machine !== outsider);
-    const hasServed = yield* this.serve(quorum, outsider, isDemanded);
-    const kept = { ...(faults[0] as Fault), endMs: this.nowMs };
-    // Report the quorum of the first stage that fails.
-    if (!hasServed) return this.noteQuorum(quorum, kept);
-    this.lift();
-    if (!(yield this.atEach(members, "read", true)) || !(yield this.atEach([outsider], "write", true)))
-      return this.noteQuorum(members, null);
-    observed.caseQuorum ??= isDemanded ? { quorum, kept } : { quorum: members, kept: null };
-  }
-
-  private noteQuorum(quorum: readonly string[], kept: Fault | null): void {
-    this.simulation.observed.caseQuorum = { quorum, kept };
-  }
-
-  /** Brings the cluster into a healthy state in which every node has served the key. @returns null if that fails */
-  private *setUp(): Steps<CaseMachines | null> {
-    const { simulation, term, listed, members } = this;
-    const { plan, kernel, nodes, budget } = simulation;
-    const first = members[0];
-    const { workload } = simulation.system;
-    if (first === undefined || workload.progress === undefined || workload.audit === null) return null;
-    if (!(yield this.atEach([first], "write", true))) return null;
-    // A machine may lose its data only when all others have joined. A policy may not report that, so also wait for a deadline. That
-    // also lets the machines recover from an earlier case of the same run.
-    const crashes = listed.role === "restarted" || listed.fault === "crash" || listed.fault === "restart";
-    const isFirst = term === plan.faults[0];
-    if (!isFirst || listed.fault === "disk-loss" || (crashes && !budget.isDurable))
-      yield this.sleep(plan.deadlineMs);
-    const isStarting = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === false;
-    yield* this.waitWhile(() => kernel.inspect(() => members.some(isStarting)));
-    this.loss.mode = "learning";
-    if (!(yield this.atEach(members, "read", true))) return null;
-    const leader = this.findLeader() ?? first;
-    const target = listed.role === "leader" ? leader : members.find((machine) => machine !== leader);
-    if (target === undefined) return null;
-    if (listed.loses === true && !(yield this.atEach([target], "write", true))) return null;
-    if (listed.role === "restarted") {
-      this.inject([
-        { kind: "crash", startMs: this.nowMs, endMs: term.endMs, machine: target, keepsDisk: true },
-      ]);
-      yield* this.liftSoon();
-      yield* this.waitWhile(() => !nodes.has(target));
+    const { faults, outsider } = faultsOfCase(simulation, listed, members, { leader, target });
+    const partition = faults.length > 1 ? `, and ${outsider} is cut off` : "";
+    const actual = { ...term, startMs: this.nowMs, story: `${caseName(listed)} (${target})${partition}` };
+    observed.triggered.add(term);
+    observed.atLeader.set(term, actual);
+    switchFault(simulation, actual, "start");
+    try {
+      this.inject(faults);
+      if (listed.fault === "restart") yield* this.liftSoon();
+      if (listed.moment !== "writing") this.call("write", leader);
+      // A restarted machine without a disk may still be recovering, so the policy has to do without it too.
+      const isRecovering = listed.role === "restarted" && !simulation.budget.isDurable;
+      this.isDemanding = this.toleratesLossOf(new Set([outsider, isRecovering ? target : outsider]));
+      yield* this.probe(listed, outsider);
+      this.lift();
+      this.isDemanding = true;
+      yield this.atEach(members, "read");
+      yield this.atEach([outsider], "write");
+    } finally {
+      actual.endMs = this.nowMs;
+      switchFault(simulation, actual, "stop");
     }
-    return { members, leader, target };
+  }
+
+  /** Writes the key, and waits until all machines have joined. Only then may one of them lose its data. */
+  private *warmUp({ role, fault }: SimpleCase): Steps {
+    const { plan, kernel, nodes, budget } = this.simulation;
+    yield this.atEach(this.members.slice(0, 1), "write");
+    // A policy may not report its recovery, so also wait for a deadline before data is lost, and after an earlier case.
+    const forgets = !budget.isDurable && (role === "restarted" || fault === "crash" || fault === "restart");
+    if (forgets || fault === "disk-loss" || this.term !== plan.faults[0]) yield this.sleep(plan.deadlineMs);
+    const isStarting = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === false;
+    yield* this.waitWhile(() => kernel.inspect(() => this.members.some(isStarting)));
   }
 
   /** @returns whether the moment came. A write that ends before any message has arrived was never under way */
-  private *reachMoment(leader: string): Steps<boolean> {
-    const { role, moment } = this.listed;
-    if (moment === "idle") return yield this.sleep(role === "restarted" ? BRIEF_MS : this.term.lingerMs);
-    if (moment === "acknowledged") return yield this.atEach([leader], "write", true);
-    const writing = new TermStage(this.simulation, backgroundCause(`fault/term/${this.term.id}/write`));
+  private *reachMoment({ role, moment, loses }: SimpleCase, leader: string, machine: string): Steps<boolean> {
+    const { simulation, term } = this;
+    // Show the messages of a write to the message loss, so that they count as usual.
+    if (loses === true) yield this.atEach([machine], "write");
+    if (role === "restarted") {
+      this.inject([{ kind: "crash", startMs: this.nowMs, endMs: term.endMs, machine, keepsDisk: true }]);
+      yield* this.liftSoon();
+      yield* this.waitWhile(() => !simulation.nodes.has(machine));
+    }
     let hasEnded = false;
-    yield (resume) => {
-      const stop = (): void => {
-        writing.close();
-        resume(true);
+    if (moment === "idle") yield this.sleep(role === "restarted" ? BRIEF_MS : term.lingerMs);
+    else if (moment === "acknowledged") yield this.atEach([leader], "write");
+    else {
+      const writing = new TermStage(simulation, backgroundCause(`fault/term/${term.id}/write`));
+      this.call("write", leader, () => void (hasEnded = true));
+      yield (resume) => {
+        const stop = (): void => {
+          writing.close();
+          resume();
+        };
+        writing.onMessage("receives", stop);
+        writing.after(simulation.plan.deadlineMs, stop);
       };
-      writing.onMessage("receives", stop);
-      this.call("write", leader, () => {
-        hasEnded = true;
-        writing.after(0, stop);
-      });
-    };
+    }
     return !hasEnded;
   }
 
-  /** Sends operations to the machines that the fault has spared. @returns false if one had to succeed, and did not */
-  private *serve(quorum: readonly string[], outsider: string, isDemanded: boolean): Steps<boolean> {
-    const { moment, loses } = this.listed;
+  /** Reads from every node while a write is blocked, and then uses the machines that the fault has spared. */
+  private *probe({ moment, loses }: SimpleCase, outsider: string): Steps {
+    const { simulation, members } = this;
+    const quorum = members.filter((machine) => machine !== outsider);
+    const kept = this.isDemanding ? this.active[0] : undefined;
+    simulation.observed.caseQuorum = { quorum: kept ? quorum : members, kept: kept ?? null };
+    yield this.sleep(FIRST_PROBE_MS);
+    for (const machine of members) this.call("read", machine);
+    yield this.sleep(BRIEF_MS);
     // Read first, because the next write would hide a lost one, or one that a node has served too early. After an idle moment, write
     // at once instead, so that the write is acknowledged as early as possible, perhaps while an old lease still runs.
-    if (moment !== "idle") {
-      this.probe([outsider]);
-      if (!(yield this.atEach(quorum, "read", isDemanded)) && isDemanded) return false;
+    const rounds = moment !== "idle" ? ["read", "write"] : ["write", ...(loses === true ? ["wait"] : [])];
+    for (const round of rounds) {
+      if (round === "wait") yield this.sleep(LASTING_MS);
+      if (round !== "read") yield this.atEach(quorum.slice(0, 1), "write");
+      this.call("read", outsider);
+      yield this.atEach(quorum, "read");
     }
-    for (const delayMs of loses === true ? [0, LASTING_MS] : [0]) {
-      yield this.sleep(delayMs);
-      if (!(yield this.atEach(quorum.slice(0, 1), "write", isDemanded)) && isDemanded) return false;
-      this.probe([outsider]);
-      if (!(yield this.atEach(quorum, "read", isDemanded)) && isDemanded) return false;
-    }
-    return true;
   }
 
   /** Whether the policy declares that operations on the key succeed without these machines. */
   private toleratesLossOf(machines: ReadonlySet<string>): boolean {
     const { plan, system, guarantees } = this.simulation;
     const spareCount = spareCountOf(plan, guarantees, this.members.length, system.parametersOf?.(plan));
-    return machines.size <= spareCount && !this.primaries().some((machine) => machines.has(machine));
-  }
-
-  private primaries(): readonly string[] {
-    const { plan, system, guarantees } = this.simulation;
-    if (guarantees?.faultBudget?.needs !== "primary") return [];
-    return system.primaries?.(this.term.key, plan) ?? system.owners(this.term.key, plan)?.slice(0, 1) ?? [];
+    const primaries = primariesOf(this.simulation, this.term.key, plan);
+    return machines.size <= spareCount && !primaries.some((machine) => machines.has(machine));
   }
 
   private findLeader(): string | undefined {
-    this.leaders.findNew(this.term);
-    return this.leaders.isKnown ? this.leaders.roles(this.term).leader : this.primaries()[0];
+    const { simulation, term, leaders } = this;
+    leaders.findNew(term);
+    return leaders.isKnown
+      ? leaders.roles(term).leader
+      : primariesOf(simulation, term.key, simulation.plan)[0];
   }
 
   private inject(faults: Fault[]): void {
@@ -219,8 +194,10 @@ export class CaseRun {
   }
 
   private lift(): void {
-    for (const fault of this.active) switchFault(this.simulation, fault, "stop");
-    this.active = [];
+    for (const fault of this.active.splice(0)) {
+      fault.endMs = this.nowMs;
+      switchFault(this.simulation, fault, "stop");
+    }
   }
 
   private *liftSoon(): Steps {
@@ -229,7 +206,7 @@ export class CaseRun {
   }
 
   private sleep(durationMs: number): Wait {
-    return (resume) => this.stage.after(durationMs, () => resume(true));
+    return (resume) => this.stage.after(durationMs, resume);
   }
 
   private *waitWhile(holds: () => boolean): Steps {
@@ -237,46 +214,31 @@ export class CaseRun {
     while (holds() && this.nowMs < untilMs) yield this.sleep(BRIEF_MS);
   }
 
-  /** Sends a read to each machine that is up. The reads may fail, but must not return a wrong value. */
-  private probe(machines: readonly string[]): void {
-    for (const machine of machines) this.call("read", machine);
-  }
-
-  /** Waits for an operation on each machine. An operation that is demanded is retried, and its failure violates liveness. */
-  private atEach(machines: readonly string[], access: Access, isDemanded: boolean): Wait {
+  private atEach(machines: readonly string[], access: Access): Wait {
     return (resume) => {
-      const results: boolean[] = [];
+      let openCount = machines.length;
       const done = (hasSucceeded: boolean): void => {
-        if (results.push(hasSucceeded) === machines.length) resume(results.every(Boolean));
+        this.hasStalled ||= this.isDemanding && !hasSucceeded;
+        if (this.hasStalled && this.active.length === 0)
+          this.simulation.observed.caseQuorum = { quorum: machines, kept: null };
+        if (--openCount === 0) resume();
       };
-      if (machines.length === 0) resume(true);
-      for (const machine of machines) this.call(access, machine, done, isDemanded);
+      for (const machine of machines) this.call(access, machine, done, this.isDemanding);
     };
   }
 
-  private call(
-    access: Access,
-    machine: string,
-    done?: (hasSucceeded: boolean) => void,
-    isDemanded = false,
-  ): void {
+  private call(access: Access, machine: string, done: OnResponse = () => {}, insists = false): void {
     const { plan, system, kernel, nodes, clients } = this.simulation;
-    const { workload } = system;
-    const client = `${isDemanded ? PROGRESS_CLIENT : ""}${this.term.id}c${++this.callCount}`;
+    const { key, id: term, waitMs } = this.term;
+    const client = `${insists ? PROGRESS_CLIENT : ""}${term}c${++this.callCount}`;
     const attempt = (id: string): PlanOperation => {
-      const [write] =
-        access === "write" ? (workload.progress?.(plan, id, createDraw(plan.seed).at(id)) ?? []) : [];
-      return {
-        id,
-        client,
-        key: this.term.key,
-        atMs: 0,
-        ...(write ?? { f: workload.audit }),
-      } as PlanOperation;
+      const [write] = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id)) ?? [];
+      const choice = access === "write" ? write : { f: system.workload.audit };
+      return { id, client, key, atMs: 0, ...choice } as PlanOperation;
     };
-    const untilUs = kernel.nowUs + Math.round((plan.progress?.limitMs ?? this.term.waitMs) * 1000);
-    if (isDemanded) clients.insist(attempt, `${client}#1`, machine, untilUs, (isOk) => done?.(isOk));
-    else if (!nodes.has(machine)) done?.(false);
-    else clients.sendAdded(attempt(`${client}#1`), machine, ({ result }) => done?.(result === "ok"));
+    const untilUs = kernel.nowUs + Math.round((plan.progress?.limitMs ?? waitMs) * 1000);
+    if (insists) clients.insist(attempt, `${client}#1`, machine, untilUs, done);
+    else if (!nodes.has(machine)) done(false);
+    else clients.sendAdded(attempt(`${client}#1`), machine, ({ result }) => done(result === "ok"));
   }
 }

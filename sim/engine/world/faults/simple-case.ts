@@ -2,13 +2,13 @@
 import { z } from "zod";
 
 /** Each list has its likeliest causes of bugs first. The values are the phrases of a case's name. */
-export const CASE_ROLES = { leader: "the leader", follower: "a follower", restarted: "a restarted node" };
-export const CASE_MOMENTS = {
+const ROLES = { leader: "the leader", follower: "a follower", restarted: "a restarted node" };
+const MOMENTS = {
   acknowledged: "just after an acknowledgement",
   writing: "during a write",
   idle: "while idle",
 };
-export const CASE_FAULTS = {
+const FAULTS = {
   isolated: "is cut off",
   "clock-back": "has its clock set back",
   crash: "stays down",
@@ -22,13 +22,13 @@ export const CASE_FAULTS = {
   "clock-fast": "has a fast clock",
 };
 
-export const namesIn = <Name extends string>(phrases: Record<Name, string>): Name[] =>
+const namesIn = <Name extends string>(phrases: Record<Name, string>): Name[] =>
   Object.keys(phrases) as Name[];
 
 export const simpleCaseSchema = z.strictObject({
-  role: z.enum(namesIn(CASE_ROLES)),
-  fault: z.enum(namesIn(CASE_FAULTS)),
-  moment: z.enum(namesIn(CASE_MOMENTS)),
+  role: z.enum(namesIn(ROLES)),
+  fault: z.enum(namesIn(FAULTS)),
+  moment: z.enum(namesIn(MOMENTS)),
   /** Each kind of message that was not sent before the fault is lost once on each link. */
   loses: z.boolean().optional(),
 });
@@ -36,9 +36,6 @@ export const simpleCaseSchema = z.strictObject({
 export type SimpleCase = z.infer<typeof simpleCaseSchema>;
 
 export function caseName({ role, fault, moment, loses }: SimpleCase): string {
-  const when = loses === true ? "and messages are lost" : CASE_MOMENTS[moment];
-  return `${CASE_ROLES[role]} ${CASE_FAULTS[fault]} ${when}`;
+  const when = loses === true ? "and messages are lost" : MOMENTS[moment];
+  return `${ROLES[role]} ${FAULTS[fault]} ${when}`;
 }
-
-/** The prefixes of coverage features: a case that ran as listed, one that could not be set up, and a kind of message that was lost. */
-export const CASE_FEATURES = { met: "case/", unmet: "case-unmet/", lost: "case-lost/" };
