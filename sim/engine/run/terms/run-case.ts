@@ -81,7 +81,7 @@ export class CaseRun {
     yield* this.warmUp(listed);
     if (listed.loses === true) loseUnusualMessages(simulation, term);
     yield this.atEach(members, "read");
-    const leader = this.findLeader() ?? (members[0] as string);
+    const leader = this.findLeader() ?? members[0] ?? "";
     const target = listed.role === "leader" ? leader : (members.find((each) => each !== leader) as string);
     const isOnTime = yield* this.reachMoment(listed, leader, target);
     const canLose = listed.loses !== true || system.createMessageNamer !== undefined;
