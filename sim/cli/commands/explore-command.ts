@@ -1,4 +1,5 @@
 import { join } from "node:path";
+import { withDeployments } from "../../cache/configuration/deploy-winner.ts";
 import { measures } from "../../engine/check/measures/index.ts";
 import { alignedLines } from "../../campaign/report/text/columns.ts";
 import { failureText } from "../../experiments/report/study/answer.ts";
@@ -66,7 +67,8 @@ async function exploreStudies(
       const { stop, ...listeners } = showStudyProgress(pool, (text) =>
         status.show(visible(`${study.name}: ${text}`)),
       );
-      const report = await explore(study, { pool, ...listeners, signal: interrupt.signal }).finally(stop);
+      const results = await explore(study, { pool, ...listeners, signal: interrupt.signal }).finally(stop);
+      const report = withDeployments(results, study, registry);
       status.clear();
       const invocation = {
         file,

@@ -37,6 +37,15 @@ export interface StudyReport {
   readonly rows: readonly StudyRow[];
   readonly precision: ReachedPrecision | null;
   readonly search: BoundVerdict | null;
+  /** How to run the winner outside the simulator, for each group of conditions in which it had the same settings. */
+  readonly deployments?: readonly {
+    readonly conditions: readonly string[];
+    /** The text of the server's `--config` file. Null if the server cannot run the policy. */
+    readonly serverConfig: string | null;
+    readonly libraryCode: string;
+    /** Sentences that name the studied settings which cannot be deployed. */
+    readonly caveats: readonly string[];
+  }[];
 }
 
 export interface ReachedPrecision {

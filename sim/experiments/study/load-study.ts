@@ -1,6 +1,6 @@
 import { type Bound, parseBound, shareProblem } from "../../engine/check/measures/bounds.ts";
 import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
-import { measures } from "../../engine/check/measures/index.ts";
+import { measureByName, measures } from "../../engine/check/measures/index.ts";
 import { findingsOf } from "../../engine/plan/load/load-issues.ts";
 import {
   checkName,
@@ -202,7 +202,7 @@ function checkMeasures(
   conditions: readonly StudyCondition[],
 ): ContentProblem[] {
   const check = (path: Path, name: string): ContentProblem[] => checkMeasure(path, name, conditions);
-  const isGain = measures.find(({ name }) => name === cost)?.better === "more";
+  const isGain = measureByName(cost)?.better === "more";
   const message = `${cost}: higher is better, so it is not a cost: expected a measure to minimize, such as messages or read-p99`;
   const wrongCost = isGain ? [problem(["cost"], message)] : check(["cost"], cost);
   return [...checkNames(["measures"], wanted, check), ...wrongCost];
@@ -218,12 +218,8 @@ function checkPlots({ name, plots }: Sweep, conditions: readonly StudyCondition[
 }
 
 function checkMeasure(path: Path, name: string, conditions: readonly StudyCondition[]): ContentProblem[] {
-  const unknown = checkName(
-    path,
-    "measures",
-    name,
-    measures.map((measure) => measure.name),
-  );
+  const names = measures.map((measure) => measure.name);
+  const unknown = measureByName(name) === undefined ? checkName(path, "measures", name, names) : [];
   const why = whyNowhere(name, conditions);
   if (unknown.length > 0 || why === null) return unknown;
   return [

@@ -1,0 +1,88 @@
+/** Converts a study's winner into a configuration for the server and the library. `configure-scenario.ts` does the reverse. */
+import { inspect } from "node:util";
+import { capacityOptionsOf } from "../../../src/command/node-options.ts";
+import { flagOf } from "../../../src/command/settings.ts";
+import { policyNamed } from "../../../src/policies/index.ts";
+import type { Policy } from "../../../src/policies/policy.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { findSubject, type Registry } from "../../engine/registry/registry.ts";
+import type { StudyReport } from "../../experiments/study/explore.ts";
+import { conditionName, type Study } from "../../experiments/study/study.ts";
+import { pipelineOrderOf, settingsOf } from "../adapter/cache-settings.ts";
+import { policyText } from "./deployment.ts";
+
+/** Adds one configuration for each group of conditions in which the winner had the same settings. */
+export function withDeployments(report: StudyReport, study: Study, { systems }: Registry): StudyReport {
+  const winner = study.candidates.find(({ name }) => name === report.search?.cheapest);
+  const found = winner && findSubject(systems, winner.policy);
+  if (winner === undefined || found?.system.name !== "cache") return report;
+  const policy = found.guarantees as Policy;
+  const groups = groupBy(study.conditions, ({ scenarios }) =>
+    JSON.stringify(deploymentOf(scenarios.get(winner.setting) as Scenario, winner.policy, policy)),
+  );
+  const all = [...groups].map(([json, own]) => ({ conditions: own.map(conditionName), ...JSON.parse(json) }));
+  return { ...report, deployments: all };
+}
+
+function deploymentOf(scenario: Scenario, text: string, policy: Policy): object {
+  const { cluster, budget, workload, thresholds = {}, configuration: { nodeOptions } = {} } = scenario;
+  const plan = { cluster, thresholds, nodeOptions, policy: text };
+  const { health, limits, eviction, parameters } = settingsOf(plan, policy);
+  const named = (policy.parameters ?? []).map(({ name, names }) => [name, names?.[parameters[name] ?? -1]]);
+  const policyOptions = { ...parameters, ...withoutEmpty(Object.fromEntries(named)) } as typeof parameters;
+  const timing = { deadlineMs: Math.ceil(workload.deadlineMs), ...scenario.timing };
+  const hasJournal = cluster.durability === "journal" && policy.durability.includes("journal");
+  const isRelative = cluster.ttlMode === "relative" && policy.ttlModes?.includes("relative") === true;
+  const shared = { replication: cluster.replication, clockSkewMs: budget.clockSkewMs || undefined };
+  const ttl = {
+    ...(isRelative && { ttlMode: "relative", clockDriftPpm: budget.clockDriftPpm }),
+    ttlJitter: nodeOptions?.ttlJitter,
+  };
+  const storage = {
+    limits,
+    ...(eviction === "lru" && { eviction }),
+    ...(hasJournal && { durability: "journal" }),
+  };
+  const options = { policy: policy.name, policyOptions, ...shared, timing, health, ...storage, ...ttl };
+  const maxMemory = eviction === "lru" ? limits["bytesMax"] : undefined;
+  const settings = withoutEmpty({
+    policy: policyText(policy.name, policyOptions),
+    expect: cluster.machines.length - cluster.spares.length,
+    ...shared,
+    journal: hasJournal ? "/var/lib/cache" : undefined,
+    maxMemory,
+    ...timing,
+    ...health,
+    pipelineOrder: pipelineOrderOf(scenario),
+  });
+  const capacity = capacityOptionsOf({ maxMemory });
+  const served: Record<string, unknown> = { ...capacity.limits, eviction: capacity.eviction ?? "refuse" };
+  const libraryOnly = Object.entries({ ...ttl, ...limits, eviction }).flatMap(([name, value]) =>
+    value === served[name] ? [] : name,
+  );
+  const simulated = Object.keys(thresholds).filter(
+    (name) => !(name in { ...settings, ...limits, ...parameters }),
+  );
+  if (scenario.worlds === "small") simulated.push("worlds");
+  if (cluster.leader !== undefined)
+    simulated.push(`leader (nothing keeps a real leader in ${cluster.leader})`);
+  const isServed = policyNamed(policy.name) !== undefined && policy.hasFixedOwners;
+  if (!isServed) libraryOnly.unshift(`cluster support for ${policy.name}`);
+  const lines = Object.entries(settings).map(([name, value]) => `${flagOf(name)}: ${String(value)}\n`);
+  const call = hasJournal ? "await openCache({\n  disk," : "createCache({";
+  return {
+    serverConfig: isServed ? `# Also set members, secret and zone.\n${lines.join("")}` : null,
+    libraryCode: `${call}\n  transport,${inspect(withoutEmpty(options), { compact: false }).slice(1)});\n`,
+    caveats: [
+      libraryOnly.length > 0 && `The server lacks ${libraryOnly.join(", ")}, so use the library.`,
+      simulated.length > 0 && `These settings exist only in simulation: ${simulated.join(", ")}.`,
+    ].filter(Boolean),
+  };
+}
+
+function withoutEmpty(fields: object): Record<string, unknown> {
+  return Object.fromEntries(
+    Object.entries(fields).filter(([, each]) => (JSON.stringify(each) ?? "{}") !== "{}"),
+  );
+}

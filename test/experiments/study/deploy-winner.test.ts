@@ -1,0 +1,113 @@
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { runInThisContext } from "node:vm";
+import { expect, test } from "vitest";
+import { cacheSystem } from "../../../sim/cache/cache.ts";
+import { withDeployments } from "../../../sim/cache/configuration/deploy-winner.ts";
+import { namesOf } from "../../../sim/engine/registry/registry.ts";
+import type { StudyReport } from "../../../sim/experiments/study/explore.ts";
+import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+import { type CacheSetup, createCache, createInMemoryNetwork } from "../../../src/index.ts";
+import { emptyFolder } from "../../support/cli.ts";
+import { defined } from "../../support/defined.ts";
+
+const registry = { systems: [cacheSystem], invariants: [] };
+type Deployment = NonNullable<StudyReport["deployments"]>[number];
+
+/** The configurations of a study's first candidate, as if it had won. */
+function deploymentsOf(policy: string, fields: object): readonly Deployment[] {
+  const text = JSON.stringify({ name: "study", story: "A question.", policies: [policy], ...fields });
+  const loaded = loadStudy(text, "study.yaml", namesOf(registry));
+  if (!("value" in loaded)) throw new Error(JSON.stringify(loaded));
+  const study = defined(loaded.value);
+  const report = { search: { cheapest: study.candidates[0]?.name } } as StudyReport;
+  return defined(withDeployments(report, study, registry).deployments);
+}
+
+const deploymentOf = (policy: string, scenario: object): Deployment =>
+  defined(deploymentsOf(policy, { scenario })[0]);
+
+function optionsOf({ libraryCode }: Deployment): CacheSetup {
+  const evaluate = runInThisContext(`(createCache, transport) => ${libraryCode}`);
+  return evaluate((options: CacheSetup) => options, undefined) as CacheSetup;
+}
+
+const FAR = {
+  cluster: { machines: 5 },
+  timing: { retryMs: "300ms" },
+  thresholds: { suspectedAfter: 3 },
+  workload: { deadline: "2s" },
+};
+
+test("the server's file and the library's options have the winner's policy, timing and thresholds", async () => {
+  const deployment = deploymentOf("multi-paxos(reads=lease)", FAR);
+  expect(deployment.caveats).toEqual([]);
+  expect(deployment.serverConfig).toBe(`# Also set members, secret and zone.
+policy: multi-paxos(reads=lease)
+expect: 5
+replication: 3
+deadline-ms: 2000
+retry-ms: 300
+suspected-after: 3
+`);
+  const options = optionsOf(deployment);
+  expect(options).toEqual({
+    policy: "multi-paxos",
+    policyOptions: { reads: "lease" },
+    replication: 3,
+    timing: { deadlineMs: 2000, retryMs: 300 },
+    health: { suspectedAfter: 3 },
+  });
+  const transport = createInMemoryNetwork({ nodes: ["n1", "n2", "n3"] }).join("n1");
+  await createCache({ ...options, transport }).stop();
+});
+
+test("a study of the printed file prints the same file, and never a secret", () => {
+  const first = deploymentOf("quorum(read=1,write=3)", {
+    ...FAR,
+    config: { "max-memory": "64mb", journal: "/data", password: "hunter2" },
+    budget: { clockSkew: "20ms" },
+  });
+  expect(first.serverConfig).toMatch(/clock-skew-ms: 20\njournal: .*\nmax-memory: 67108864\n/);
+  expect(first.libraryCode).toMatch(/^await openCache\({\n {2}disk,[^]*durability: 'journal'/);
+  expect(first.caveats).toEqual([]);
+  expect(JSON.stringify(first)).not.toContain("hunter2");
+  const config = join(emptyFolder(), "server.yaml");
+  writeFileSync(config, defined(first.serverConfig));
+  expect(deploymentOf("quorum(read=1,write=3)", { config })).toEqual(first);
+});
+
+test.each([
+  [{ thresholds: { hintsPerRound: 2 } }, "These settings exist only in simulation: hintsPerRound."],
+  [
+    { cluster: { leader: "n2" } },
+    "These settings exist only in simulation: leader (nothing keeps a real leader in n2).",
+  ],
+  [{ cache: { ttlJitter: 0.2 } }, "The server lacks ttlJitter, so use the library."],
+  [{ cache: { limits: { bytesMax: 1e9 } } }, "The server lacks bytesMax, so use the library."],
+  [{ cache: { eviction: "lru" } }, "The server lacks eviction, so use the library."],
+])("the settings %j get a caveat", (scenario, caveat) => {
+  expect(deploymentOf("paxos", scenario).caveats).toEqual([caveat]);
+});
+
+test("a policy that no cluster of servers can run gets no file", () => {
+  expect(deploymentOf("naive", {})).toMatchObject({
+    serverConfig: null,
+    caveats: ["The server lacks cluster support for naive, so use the library."],
+  });
+});
+
+test("conditions share a configuration unless the winner's settings differ between them", () => {
+  const clusters = { three: { machines: 3 }, five: { machines: 5, replication: 5 } };
+  const deployments = deploymentsOf("abd", { clusters, networks: { calm: {}, lossy: { loss: "1%" } } });
+  expect(deployments.map((each) => [each.conditions, optionsOf(each).replication])).toEqual([
+    [["three, calm", "three, lossy"], 3],
+    [["five, calm", "five, lossy"], 5],
+  ]);
+});
+
+test("a study accepts t-visibility for any time, in its measures and its bounds", () => {
+  const fields = { measures: ["t-visibility-2.5ms"], bounds: ["t-visibility-25ms >= 99%"] };
+  expect(deploymentsOf("abd", fields)).toHaveLength(1);
+  expect(() => deploymentsOf("abd", { measures: ["t-visibility-1s"] })).toThrow("t-visibility-1s");
+});
