@@ -1,6 +1,6 @@
 import { withCompanionRuns } from "../../engine/check/measures/companion-runs.ts";
 import { visibilityMeasure } from "../../engine/check/measures/index.ts";
-import { drawPlan } from "../../engine/plan/draw/draw-plan.ts";
+import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 import { scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
@@ -79,7 +79,7 @@ export async function validateVisibility(system: System): Promise<Comparison[]> 
     network: { latency: { kind: "uniform", min: "50ms", max: "150ms" }, reorder: "100%" },
     workload: { clients: 3, rate: "200/s", keys: 100, mix: { get: 1, set: 1 } },
   });
-  const plan = drawPlan(scenario, { seed: 1, system, policy: "quorum(read=1,write=1)", invariants: [] });
+  const plan = preparePlan(scenario, { seed: 1, system, policy: "quorum(read=1,write=1)", invariants: [] });
   const outcome = await run(plan, { system, invariants: [] });
   const findings: Comparison[] = [];
   for (const ms of [10, 75, 100, 200]) {
