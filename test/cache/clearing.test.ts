@@ -250,7 +250,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(users.get("a"))).toBe(1);
   });
 
-  test("a new handle to an already known cleared namespace counts no extra hits or misses", async () => {
+  test("a get through a second handle to a cleared namespace counts as one hit and no miss", async () => {
     const [, there] = start();
     await cluster.await(there!.clear());
     const cache = cluster.node("n1");

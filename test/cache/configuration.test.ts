@@ -86,7 +86,7 @@ test.each<[object, object]>([
     },
     { deadlineMs: 300, timing: { retryMsMax: 200 }, thresholds: { suspectedAfter: 4, hintsMax: 5 } },
   ],
-])("the scenario fields %j produce the expected simulation plan", (fields, expected) => {
+])("the server or cache settings %j in a scenario are carried over into its plan", (fields, expected) => {
   expect(planWith(fields)).toMatchObject(expected);
 });
 

@@ -66,7 +66,7 @@ describe.each(SETUPS)("%s", (_name, options) => {
   });
 });
 
-test("followers regain hot values that they evicted before learning of the leader's hits", async () => {
+test("followers get back frequently read values that they evicted because only the leader saw the reads", async () => {
   await start({ policy: "multi-paxos" });
   const cache = cluster.node("n1");
   const fill = (count: number) =>

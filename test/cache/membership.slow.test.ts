@@ -242,7 +242,7 @@ describe("a change of members", () => {
     expect(await settled(node("n5").get("k2"))).toBe("later");
   });
 
-  test("waits for an old replica that could answer reads alone, and would not know of later writes", async () => {
+  test("with a read quorum of 1 blocks writes until an unreachable old replica returns, so that it serves nothing stale", async () => {
     await Promise.all([...caches.values()].map((cache) => cache.stop()));
     network = createInMemoryNetwork({ nodes: NAMES, clock });
     caches.clear();

@@ -55,17 +55,20 @@ describe("the fault budget", () => {
   test.each([
     ["n3", undefined],
     ["s1", { forgettingFromMs: 5000 }],
-  ])("a plan counts the crash of %s only if it is still a member", async (machine, overBudget) => {
-    const scenario = scenarioWith({
-      cluster: { spares: 1 },
-      workload: { operations: 2 },
-      budget: { enforced: false },
-      changes: [{ add: ["s1"], drain: ["n3"], at: "1s" }],
-      faults: [crash("n1", "5s"), crash(machine, "5s")],
-    });
-    const { record } = await run(drawPlan(scenario, { invariants: ["linearizable"] }));
-    expect(record.plan.overBudget).toEqual(overBudget);
-  });
+  ])(
+    "counts a crash of %s only if that node is a cluster member at the time",
+    async (machine, overBudget) => {
+      const scenario = scenarioWith({
+        cluster: { spares: 1 },
+        workload: { operations: 2 },
+        budget: { enforced: false },
+        changes: [{ add: ["s1"], drain: ["n3"], at: "1s" }],
+        faults: [crash("n1", "5s"), crash(machine, "5s")],
+      });
+      const { record } = await run(drawPlan(scenario, { invariants: ["linearizable"] }));
+      expect(record.plan.overBudget).toEqual(overBudget);
+    },
+  );
 });
 
 test("a policy that requires a write-ahead log gets one from drawPlan, run, casesOf and simulate", async () => {

@@ -50,7 +50,7 @@ test("a clock stamp with a NaN, infinite or fractional field is rejected as malf
   );
 });
 
-test("a peer's clock offset comes from the fastest message of its latest incarnation", () => {
+test("a peer's clock offset is estimated from its least delayed message since it last restarted", () => {
   let nowMs = 1000;
   const peers = createPeerClocks(() => nowMs, 0);
   const ahead = (): number => Math.round((peers.of("p")?.aheadMs ?? Number.NaN) + TICK_MS);

@@ -32,7 +32,7 @@ test("the per-key queue grants turns in arrival order, and skips an operation th
   expect(turns.isFree("k")).toBe(true);
 });
 
-test("the per-key queue is reentrant for the operation that holds the turn", async () => {
+test("an operation that is first in a key's queue can enter it again without waiting", async () => {
   const turns = createTurns();
   const [first, second] = [operationOn("k"), operationOn("k")];
   expect(turns.take(first.operation)).toBeNull();

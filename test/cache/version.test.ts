@@ -146,7 +146,7 @@ describe("versions", () => {
     );
   });
 
-  test("a revision is newer than its write and older than every later write", () => {
+  test("a version raised by a touch or load is newer than the original write, and older than any later write", () => {
     fc.assert(
       fc.property(version, version, fc.array(reason, { maxLength: 4 }), (seen, other, reasons) => {
         const revisions = createRevisions("n1", 1);

@@ -6,7 +6,7 @@ import { createCluster } from "./cluster.ts";
 const quorum = policyNamed("quorum") as Policy;
 const STAMPS_PER_MS = 1024;
 
-test("under quorum, a write during a load survives even if replicas hold and dropped newer records", async () => {
+test("under quorum, a set during a load is not overwritten by it, even if an old tombstone with a future timestamp reappears", async () => {
   const kits: PolicyKit[] = [];
   const policy: Policy = { ...quorum, create: (kit) => (kits.push(kit), quorum.create(kit)) };
   const cluster = createCluster(3, { policy });

@@ -1,8 +1,9 @@
 import { test } from "vitest";
 import { COMBINATIONS, followFailurePath, followKeptFailure } from "../support/failure-path.ts";
 
-test.each(COMBINATIONS)("every command shows the same failure: $failure, $system", (each) =>
-  followFailurePath(each),
+test.each(COMBINATIONS)(
+  "run, replay and the other commands all report the same failure: $failure, $system",
+  (each) => followFailurePath(each),
 );
 
 test.each(COMBINATIONS.filter(({ system }) => system === "policy file"))(

@@ -10,6 +10,7 @@ const cheap = COMBINATIONS.filter(
 );
 const drawn = createDraw(firstSeed).int("combination", 0, cheap.length - 1);
 
-test.each(cheap.slice(drawn, drawn + 1))("every command shows the same failure: $failure, $system", (each) =>
-  followFailurePath(each, false),
+test.each(cheap.slice(drawn, drawn + 1))(
+  "run, replay and the other commands all report the same failure: $failure, $system",
+  (each) => followFailurePath(each, false),
 );

@@ -130,7 +130,7 @@ test.each([
   },
 );
 
-test("orders includes rows for a rarely drawn operation, and prints the inputs it used", async () => {
+test("cache-sim orders also explores an operation that the workload rarely generates, and prints its inputs", async () => {
   const { stdout } = await cli([
     "orders",
     "--system",

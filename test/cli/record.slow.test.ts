@@ -184,7 +184,7 @@ test.runIf(isFull)(
 );
 
 test.runIf(isFull)(
-  "record links a request to an earlier response, --send follows it, and run lists new routes",
+  "record reuses a response's id in later requests, --send can call a new route, and run lists that route as never sent",
   async () => {
     const [cwd, env] = [shop(ACCOUNT), await environment()];
     const requests = join(cwd, "shop.requests.yaml");

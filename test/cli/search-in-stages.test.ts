@@ -50,9 +50,12 @@ test.each<[string, Stage, Stage, "early" | "late"]>([
   ["has not reached a failure of the first", { pairs: 3, violations: ["a"] }, { pairs: 9 }, "early"],
   ["has not reached a warning of the first", { pairs: 3, warnings: ["a"] }, { pairs: 9 }, "early"],
   ["has the only failure", { pairs: 3, warnings: ["a"] }, { pairs: 1, violations: ["b"] }, "late"],
-])("if the second stage %s, the report shows the stage that got further", async (_, early, late, shown) => {
-  expect(await reported(early, late)).toEqual([`${shown},faults`, { early, late }[shown].pairs]);
-});
+])(
+  "a two-stage search reports whichever stage found more, when the second stage %s",
+  async (_, early, late, shown) => {
+    expect(await reported(early, late)).toEqual([`${shown},faults`, { early, late }[shown].pairs]);
+  },
+);
 
 test("the first stage's search results are reported without an error if probing more routes runs out of time", async () => {
   expect(await reported({ pairs: 3 }, { pairs: 0, failure: "had not ended" })).toEqual(["early", 3]);

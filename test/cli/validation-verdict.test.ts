@@ -27,7 +27,7 @@ test("validate exits with 1 if any published number is outside the simulated int
   expect(exitCodeOf([agrees, differs, agrees])).toBe(1);
 });
 
-test("a number shown without a verdict does not make validate fail", () => {
+test("validate exits with 0 if one figure agrees and another is only shown for information", () => {
   expect(exitCodeOf([agrees, shown])).toBe(0);
 });
 

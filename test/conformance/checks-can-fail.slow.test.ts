@@ -63,7 +63,7 @@ describe("an invariant object", () => {
   });
 
   test.each([true, false])(
-    "determines the result of a fast-check property, shrink and explain (holds: %s)",
+    "passed by the user is used by fast-check properties, shrink and explain alike (it holds: %s)",
     async (holds) => {
       const harness = { invariants: [...invariants, claim(holds)] };
       const property = fc.asyncProperty(planArbitrary(scenario, { harness }), async (drawn) =>

@@ -62,7 +62,7 @@ describe.each([
 
     // When this fails because the search has improved, remove the limit from the service and from the page.
     test.each(buggy.limit ? [buggy.limit.name] : [])(
-      "the search misses the bug in the documented limitation %s",
+      "the search does not find the bug in the sample %s, as the documentation admits",
       async () => {
         expect(await search(scenario, buggy)).toMatchObject({ code: 0, findings: [] });
       },

@@ -75,7 +75,7 @@ describe("the bundle entry of the fuzzers", () => {
     expect(hasFuzzers(await loadedFor("lock"))).toBe(false);
   });
 
-  test("is loaded by a run with an edge operation", async () => {
+  test('is loaded by a run whose plan has a fuzzing operation ("edge")', async () => {
     expect(hasFuzzers(await loadedFor("edge"))).toBe(true);
   });
 });

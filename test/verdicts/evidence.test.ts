@@ -55,7 +55,7 @@ describe("a run's evidence counts", () => {
     });
   });
 
-  test("count operations beyond the fault budget as waived, unless the invariant is enforced", () => {
+  test("mark operations after too much data loss as not checked, unless the invariant is explicitly enforced", () => {
     expect(countsIn(overBudget)).toMatchObject({
       linearizable: [2, 1],
       regular: [2, 1],

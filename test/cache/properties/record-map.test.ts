@@ -172,7 +172,7 @@ test("RecordMap puts keys with colliding hashes on one page and keeps their slot
   expect([1, 2].map((slot) => map.keyInSlot(slot, hash))).toEqual(TWINS);
 });
 
-test("RecordMap keeps a record's vote when its value is removed, but not after keepOnly drops it", () => {
+test("RecordMap keeps a record marked as voted for when its value is cleared, but not once the record is dropped", () => {
   const record = recordOf("a", 1);
   const map = RecordMap.of([record]);
   map.markVoted("a", true);

@@ -242,7 +242,7 @@ testProperty([world], { numRuns: amount(50, 250) })(
   },
 );
 
-test("the relative-TTL generator produces both timely deliveries and rejected messages", () => {
+test("the random inputs of the relative-TTL property tests include both timely and rejected messages", () => {
   const tally = { inTime: 0, refused: 0 };
   for (const setting of fc.sample(world, { numRuns: 200, seed: 7 })) {
     const { nodes, endMs, goOn, refused } = wander(setting);

@@ -179,7 +179,7 @@ describe("the fault sweep over a script's calls", () => {
     ]);
   });
 
-  test("counts a batch as failed if it reports the failure of its keys, and sweeps its retry", async () => {
+  test("treats a getMany whose keys failed as a failed call, and also injects faults into its retry", async () => {
     const { total, untried } = await simulate({ ...QUICK, scenario: "partition-heal" }, (sim) =>
       sim.eventually(async () => (await sim.node("n1").getMany(["a"])).get("a")?.status === "miss"),
     );

@@ -42,7 +42,7 @@ function agree(from: string, sequence = 0): void {
   arrives(from, { type: "watch-reply", request: 1, sequence, isWatched: true, remainingMs: null });
 }
 
-test("a near-cache copy does not rely on a replica while an invalidation from it is missing", () => {
+test("a near-cache copy stops counting on a replica whose sequence numbers show an invalidation still in transit", () => {
   agree("n1");
   agree("n2");
   send("n1", { type: "renew", request: 2 });
@@ -52,7 +52,7 @@ test("a near-cache copy does not rely on a replica while an invalidation from it
   expect([...backing.reliedOn("k").keys()]).toEqual(["n1", "n2"]);
 });
 
-test("a replica that stops tracking a near-cache copy is a violation, unless the holder can notice", () => {
+test("the simulator reports a replica that would not tell a near-cache holder of a change, unless an invalidation is on its way", () => {
   agree("n1", 4);
   const standing = () => ({
     incarnation: 1,

@@ -39,7 +39,7 @@ test("the records gauge allows 1.5 times recordsMax, and 4.5 times after a resta
   expect([isWithin(18, true), isWithin(19, true)]).toEqual([true, false]);
 });
 
-test("the latency gauge flags an operation longer than the run, and latency counts are tallied", () => {
+test("the simulator flags a reported latency that is longer than the whole run, and collects the latency counts", () => {
   const latencies = { get: { count: 3, maxMs: 1e12 } };
   const cache = { getUsage: () => [], getStats: () => ({ latencies }) } as unknown as Cache;
   const longest = gaugesOf(cache, cachePlan()).find(({ level }) => level === 1e12);

@@ -77,7 +77,7 @@ describe("a background process that fails", () => {
     },
   );
 
-  test("is picked by the plan's recorded choice when the fault targets any process", async () => {
+  test("is chosen by the plan's recorded random choice when the kill fault names no process", async () => {
     const chosen = async (quantile: number) => {
       const choices = { "kill/n1 fault/kill-process/n1@5000/start 0": quantile };
       const plan = cachePlan({ phases: PHASES, faults: kill("any", 5000), choices });

@@ -135,7 +135,7 @@ test("a node that never reports its recovery uses up the fault budget for only a
   expect([5000, 70_000].map(isExceededByCrashAt)).toEqual([true, false]);
 });
 
-test("a report of a full store excuses violations only if the workload can approach the plan's limit", () => {
+test("a node's claim to be full excuses violations only if the workload could really reach recordsMax", () => {
   const broken = defineInvariant({
     name: "broken",
     summary: "Fails if it sees any operation.",

@@ -24,6 +24,6 @@ test("a load that is delayed only once is not a violation", async () => {
   expect(await problemsOf(1)).toEqual([]);
 });
 
-test("a load that repeatedly waits for another key's load is a violation", async () => {
+test("the simulator reports a load that twice waits for another node's load of a different key", async () => {
   expect(await problemsOf(2)).toEqual([expect.stringContaining("while another node loaded another one")]);
 });

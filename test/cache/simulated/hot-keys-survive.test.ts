@@ -8,11 +8,14 @@ import { loadedScenario } from "../../support/scenario-files.ts";
 test.each([
   ["planted", ["hot-keys-survive"]],
   ["sound", []],
-] as const)("with clients that only call getOrLoad, the %s cache violates %j", async (version, expected) => {
-  const system = hitsNotReported[version];
-  const job = { scenario: loadedScenario("hot-key-leader-crash"), policy: "multi-paxos" };
-  const plan = planOf({ systems: [system], invariants }, job, 202);
-  const checked = invariants.filter(({ name }) => name === "hot-keys-survive");
-  const { violations } = await run(plan, { system, invariants: checked });
-  expect(violations.map(({ invariant }) => invariant)).toEqual(expected);
-});
+] as const)(
+  "when clients only call getOrLoad, a cache in its %s version, with or without a hit-tracking bug, violates %j",
+  async (version, expected) => {
+    const system = hitsNotReported[version];
+    const job = { scenario: loadedScenario("hot-key-leader-crash"), policy: "multi-paxos" };
+    const plan = planOf({ systems: [system], invariants }, job, 202);
+    const checked = invariants.filter(({ name }) => name === "hot-keys-survive");
+    const { violations } = await run(plan, { system, invariants: checked });
+    expect(violations.map(({ invariant }) => invariant)).toEqual(expected);
+  },
+);

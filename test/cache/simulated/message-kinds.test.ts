@@ -81,9 +81,12 @@ test.each([
   ["effect: lose, target: node sends the answer to hello", 202],
   ["effect: lose, target: n1 sends hello, persists: true", 402],
   ["effect: lose, target: n3 sends hello", 102],
-])("with the aimed fault { %s }, the first reply arrives after %d ms", async (fields, expectedMs) => {
-  expect((await greet(aimed(fields))).firstReplyMs).toBe(expectedMs);
-});
+])(
+  "a fault that targets a message, { %s }, makes the first reply arrive after %d ms",
+  async (fields, expectedMs) => {
+    expect((await greet(aimed(fields))).firstReplyMs).toBe(expectedMs);
+  },
+);
 
 test.each([
   ["self", ["n1"]],
@@ -99,11 +102,11 @@ test.each([
   ["hello", ["n1"]],
   ["policy", ["n1"]],
   ["goodbye", []],
-])("a crash that waits for the kind %s restarts %j", async (kind, expected) => {
+])("a crash triggered by sending a message of kind %s restarts the machines %j", async (kind, expected) => {
   expect((await greet({ fault: crashAfter(kind) })).restarted).toEqual(expected);
 });
 
-test("a crash aimed at results hits the node that served the client", async () => {
+test("a crash triggered by sending a result to a client hits the node that sent it", async () => {
   expect((await greet(aimed("effect: crash, target: result"))).restarted).toEqual(["n1"]);
 });
 

@@ -46,7 +46,7 @@ test("a policy that leaks 50 timers passes by default, and fails with monitors: 
   }
 });
 
-test("when sampled, the first ten seeds have all monitors, and about one later seed in eight", () => {
+test("with monitors: sampled, the first ten seeds and about one in eight later ones run all runtime checks", () => {
   const seeds = seedsWithAll({ monitors: "sampled" }, 410);
   expect(seeds[9]).toBe(10);
   expect(seeds.length - 10).toBeGreaterThan(35);
@@ -111,7 +111,7 @@ test.each([
 );
 
 test.each(["no-needless-messages", "no-needless-waits"])(
-  "a requested check of %s reports missing evidence if the policy declares no roundTrips",
+  "an explicitly requested %s is reported as impossible to check if the policy does not declare its roundTrips",
   async (name) => {
     const invariants = [name];
     const system = createCacheSystem([{ ...abd, roundTrips: undefined }]);

@@ -24,7 +24,7 @@ test("a policy without repair does not violate no-leftovers by never catching up
   expect(await violatedBy([])).not.toContain("no-leftovers");
 });
 
-test("crashes that wait for a message reveal the lost writes of a policy without repair", async () => {
+test("crashing nodes right after they acknowledge a write makes a policy without repair violate linearizability", async () => {
   const crash = { kind: "crash", count: 6, lasts: "10ms", when: { sends: "store-reply", within: "2s" } };
   expect(await violatedBy([])).not.toContain("linearizable");
   expect(await violatedBy([crash])).toContain("linearizable");
@@ -40,7 +40,7 @@ test("a policy that claims to tolerate one lost replica, but cannot, violates op
 test.each([
   ["was cut off while the cluster started", 1],
   ["has acknowledged writes before the cluster finished starting", 67],
-])("without repair, a node that %s keeps its records", async (_title, seed) => {
+])("a policy without replica repair stays linearizable when a node %s", async (_title, seed) => {
   const system = createCacheSystem([majority]);
   const plan = drawPlan("scenarios/protocol-races.yaml", { system, policy: majority.name, seed });
   const { violations, evidence } = await run(plan, { system });

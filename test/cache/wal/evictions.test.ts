@@ -95,7 +95,7 @@ test.each(["quorum", "async-primary"])(
 );
 
 test.each(["multi-paxos", "quorum"])(
-  "under %s, a listing that leaves out a key removes it from a replica that was stopped",
+  "under %s, once listKeys omits an evicted key, a replica that was down does not bring it back",
   async (policy) => {
     await evictWhileStopped(policy);
     expect((await cluster.await(cluster.node("n1").listKeys())).keys).toEqual([]);

@@ -41,7 +41,7 @@ test.each(["multi-paxos", "paxos", "abd", "quorum", "async-primary"])(
   },
 );
 
-test("an absent node is not fenced while there is still capacity for eviction records", async () => {
+test("a node that is down is not expelled after a few evictions, while the others can still remember the evicted keys", async () => {
   await writeWithoutThird("multi-paxos", 5);
   expect(cluster.node("n1").members().epoch).toBe(1);
 });

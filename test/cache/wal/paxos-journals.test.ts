@@ -52,7 +52,7 @@ describe("paxos nodes with write-ahead logs", () => {
     expect(counters()).toEqual(before);
   });
 
-  test("can still import a snapshot after restarts, since promises do not count as dropped records", async () => {
+  test("can still import a snapshot after all of them have restarted twice", async () => {
     cluster = createDurableCluster(3, { policy: policyNamed("paxos") });
     const folder = mkdtempSync(join(tmpdir(), "paxos-journals-"));
     try {

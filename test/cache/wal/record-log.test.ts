@@ -28,7 +28,7 @@ function recordOf(key: string): CacheRecord {
   };
 }
 
-test("a sync failure right after a rewrite is handled even if its write had already failed", async () => {
+test("the write-ahead log recovers and stores later writes after a failed append and a failed sync during compaction", async () => {
   const [clock, disk, format] = [createControlledClock(), new FakeDisk(), createLogFormat()];
   const options = { disk, clock, format, retryMs: 10, retryMsMax: 10, random: () => 0.5, slackBytes: 0 };
   const log = await startRecordLog(options, INCARNATION_STATE, new Map(), false);

@@ -8,7 +8,7 @@ function recordOf(key: string, counter: number): CacheRecord {
   return { key, version: { counter, node: "n1", incarnation: 1 }, value: "1", expireAtMs: 10, operation: 1 };
 }
 
-test("the vote log counts a vote only for the exact record, not for another version or a copy", async () => {
+test("the vote log forgets a vote once its record is replaced, or is removed and stored again", async () => {
   const clock = createControlledClock();
   const written: (readonly number[])[] = [];
   const [first, second, other] = [recordOf("a", 1), recordOf("a", 2), recordOf("b", 3)];
@@ -30,7 +30,7 @@ test.each([
   { node: "n2", incarnation: 1, sign: 404_059_578_877_220 },
   { node: "n1", incarnation: 2, sign: 3_672_566_514_039_181 },
 ])(
-  "signOf returns the fingerprint stored in existing logs for $node, incarnation $incarnation",
+  "signOf gives a record by $node, incarnation $incarnation, the same fingerprint as existing log files contain",
   ({ sign, ...author }) => {
     expect(signOf({ ...recordOf("k", 7), version: { counter: 7, ...author } })).toBe(sign);
   },

@@ -30,7 +30,7 @@ function pastOf(key: string | null, alsoNecessary: readonly string[]): number[] 
   return causalPast(EVENTS, violation, alsoNecessary).map(({ event }) => event);
 }
 
-test("the causal past of a violation without operations includes every lost message", () => {
+test("a violation that names no operation is explained by events that include every lost message", () => {
   expect(pastOf(null, [])).toEqual([0, 1, 2, 3, 4, 5, 7, 8]);
 });
 

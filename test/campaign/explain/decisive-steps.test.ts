@@ -232,7 +232,7 @@ test("the text diagram draws messages, losses and faults, unless it is too wide"
   expect(textDiagram(steps, 11).rows).toEqual([]);
 });
 
-test("a long explanation of a service opens with its suspect calls, its faults and its latest calls", () => {
+test("a 14-step explanation is summarized by its suspect call, its fault and its last eight calls", () => {
   const steps = Array.from({ length: 14 }, (_, index) => ({ call: index === 2 ? null : index }));
   const opening = openingSteps(steps, ({ call }) => call === 0);
   expect(opening.map(({ call }) => call)).toEqual([0, null, 6, 7, 8, 9, 10, 11, 12, 13]);

@@ -106,7 +106,7 @@ describe("the explanation of a failing plan", () => {
     expect(text).toContain(decision.slice(0, 100));
   });
 
-  test("reports when several choices decide together, or when the probability rises only gradually", () => {
+  test("says so when several random choices cause the failure together, or when no single moment does", () => {
     const { noReturn } = explanation;
     const together = { ...noReturn, jump: noReturn.jump && { ...noReturn.jump, decisive: null } };
     const reported = explanationOf({ ...explanation, noReturn: together }, describeCacheEvent).decision;

@@ -104,7 +104,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
     }
   });
 
-  test("finds a small probability jump with probes whenever the full search finds it", async () => {
+  test("finds a rise from 70% to 100% failures with ten samples per step whenever full sampling finds it", async () => {
     let foundCount = 0;
     for (let decisive = 1; decisive < 40; decisive++) {
       const run: ToyRun = { timesUs: times(40), fails: (values) => (values[decisive] ?? 1) < 0.7 };

@@ -147,7 +147,7 @@ describe("findings compared with a baseline", () => {
     expect({ news, known }).toMatchObject({ news: [{ finding: other }], known: [] });
   });
 
-  test("a defect is not listed as vanished while one of its shapes still occurs", () => {
+  test("a bug is not listed as gone while any of its counterexamples still occurs", () => {
     const weaker = finding({ name: "regular" });
     expect(groupCompared({ news: [], known: [one], vanished: [other, weaker] }).vanished).toEqual([]);
     expect(groupCompared({ news: [], known: [], vanished: [one, weaker] }).vanished).toHaveLength(1);

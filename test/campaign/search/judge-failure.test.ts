@@ -126,9 +126,12 @@ test.each([
   ["the same rate in 20 altered runs", altered(20, 4), row(20, [lost(4)]), UNDECIDED],
   ["the same rate in 100 altered runs", altered(100, 20), row(100, [lost(20)]), PASSED],
   ["20 runs that the change does not affect", row(20, [lost(4)]), row(20, [lost(4)]), PASSED],
-])("the summary gives the expected verdict for %s", (_, now, before, verdict) => {
-  expect(summaryVerdict([now], [before])).toBe(verdict);
-});
+])(
+  "comparing failure rates with the base build passes, fails or stays undecided as the evidence warrants: %s",
+  (_, now, before, verdict) => {
+    expect(summaryVerdict([now], [before])).toBe(verdict);
+  },
+);
 
 test("a clearly new failure fails the campaign even if another failure is undecided", () => {
   const now = [altered(20, 4), row(20, [lost(20, { name: "no-races" })], "quiet")];
@@ -179,7 +182,7 @@ test("small rises in failures across many scenarios add up to the verdict worse"
   expect([verdicts(rows(3), rows(1)), verdicts(rows(3), rows(3))]).toEqual(["worse", "known"]);
 });
 
-test("seeds that fail only with the change add up across scenarios to the verdict worse", () => {
+test("three more failing seeds in each of three scenarios count as a regression, unless other seeds also stopped failing", () => {
   const rows = (seeds: number[]): DocumentRow[] =>
     ["a", "b", "c"].map((name) => row(20, [lost(seeds.length, { seeds })], name));
   const before = rows([1, 2, 3, 4, 5]);
@@ -215,7 +218,7 @@ test("a failure that the base build shows only in a replayed seed is known if ra
   expect(judged.map(({ verdict }) => verdict)).toEqual(["known", "worse"]);
 });
 
-test("more seeds are requested only while the result is unclear", () => {
+test("against the base's 4 failures in 20 runs, 7 failures need more seeds to judge, but 4 or 20 do not", () => {
   const judged = [4, 7, 20].flatMap((count) =>
     judgeFailures(report(row(20, [lost(count)])), report(row(20, [lost(4)])), noExtraRuns()),
   );
@@ -329,7 +332,7 @@ test.each([
   },
 );
 
-test("merged rows report the lowest monitor level of their runs", () => {
+test("merging results from runs with basic and with all runtime checks reports the level as basic", () => {
   const [basic, all] = [
     report({ ...row(20, []), monitorLevel: "basic" }),
     report({ ...row(20, []), monitorLevel: "all" }),

@@ -59,7 +59,7 @@ test("shiftsIn reports a metric that rose slightly in 100 scenarios only if both
   expect(shiftsIn(drawn(0, 125), drawn(5000, 100, 2))).toEqual([]);
 });
 
-test("shiftsIn reports nothing for a single run, different scenarios, or a report without counts", () => {
+test("shiftsIn reports no change in a metric if there is only one run, no shared scenario, or no baseline data", () => {
   expect(shiftsIn(report({ calm: [900] }), report({ calm: [100] }))).toEqual([]);
   expect(shiftsIn(report({ calm: runs(1, 40, 900) }), report({ busy: runs(1, 40, 100) }))).toEqual([]);
   const before = report({ calm: runs(1, 40, 100) });

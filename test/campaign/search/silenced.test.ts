@@ -32,7 +32,7 @@ test("silencedIn does not report lost coverage for a code path that the baseline
   expect(featuresOf(report({ calm: [] }), report({ calm: [["probe/hedged", 5]] }))).toEqual([]);
 });
 
-test("silencedIn ignores faults, and scenarios or policies that only one report has", () => {
+test("silencedIn reports no lost coverage for faults, or for scenarios and policies that only one report has", () => {
   const before = report({ calm: [["probe/hedged", 90]], busy: [["fault/crash", 90]] });
   expect(featuresOf(report({ busy: [], other: [] }), before)).toEqual([]);
   expect(featuresOf(report({ calm: [] }, "paxos"), before)).toEqual([]);

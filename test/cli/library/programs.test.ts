@@ -151,14 +151,17 @@ test("drawPlan and run accept a custom invariant object", async () => {
 test.each([
   { systems: undefined, invariants },
   { systems: [cacheSystem], invariants: undefined },
-])("an undefined field of the harness option defaults to the cache's: %#", async (harness) => {
-  expect(
-    await explain(
-      { ...drawPlan(small, { policy: "naive" }), operations: [] },
-      { harness: anything(harness) },
-    ),
-  ).toBeNull();
-});
+])(
+  "explain falls back to the built-in systems or invariants when the harness option leaves one undefined (case %#)",
+  async (harness) => {
+    expect(
+      await explain(
+        { ...drawPlan(small, { policy: "naive" }), operations: [] },
+        { harness: anything(harness) },
+      ),
+    ).toBeNull();
+  },
+);
 
 test("readPlan returns the plan in a file unchanged, and loadPlan rejects a path", async () => {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-library-"));

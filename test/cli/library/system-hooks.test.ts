@@ -53,7 +53,7 @@ test("a system with a custom host gets its findings and race results recorded, w
   expect(check).toHaveBeenCalledWith(expect.objectContaining({ databases: [] }));
 });
 
-test("the search hooks of a hand-written system become its trial search", async () => {
+test("a custom system's findPairs and searchShortfall functions are used by the race search", async () => {
   const pair = { before: [], requests: ["a", "a"] as [string, string], reads: [], settleMs: 0 };
   const pairs = [{ pair, setup: [], orderCount: 1 }];
   const catalog = { ...trials, pairs, scenario: "races" as const, operations: [], notes: [] };

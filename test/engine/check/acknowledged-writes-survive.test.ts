@@ -57,7 +57,7 @@ test("a write that is not acknowledged may be lost, and may take effect late", (
   expect(check("c1 set a 0..1?", "c1 set b 2..3", "c2 get a 1000..1001")).toEqual([]);
 });
 
-test("reports a lost write made after the settling time, once it was acknowledged", () => {
+test("reports a miss that follows an acknowledged write late in the run, but not one that overlaps the write", () => {
   expect(check("c1 set a 1100..1200", "c2 get - 1150..1250")).toEqual([]);
   expect(check("c1 set a 1100..1200", "c2 get - 1201..1250")).toEqual(["c1#1", "c2#1"]);
 });

@@ -31,7 +31,7 @@ test("a policy that waives its guarantees merely because two membership changes 
   expect(summariesOf(500, { changes })).toHaveLength(1);
 });
 
-test("a fault that ended long ago, or that hit only the origin, does not explain a takeover", () => {
+test("a failover is reported as unexplained if the only fault ended long before or affected just the origin database", () => {
   const pause: Plan["faults"] = [{ kind: "pause", startMs: 400, endMs: 450, machine: "n1" }];
   expect(summariesOf(5000, { faults: pause })).toEqual([]);
   expect(summariesOf(20_000, { faults: pause })).toEqual([

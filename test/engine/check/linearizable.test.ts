@@ -51,7 +51,7 @@ describe("linearizability of a register with unique values", () => {
     expect(violation?.notes[1]).toBe('At 6.000 ms, set c1#2 wrote "b".');
   });
 
-  test("does not give the time of a read as the time of the write that it saw", () => {
+  test("a violation's note says when a value was read, without claiming that it was written then", () => {
     const [violation] = violationsOf(
       linearizable,
       "c1 set a 0..1",

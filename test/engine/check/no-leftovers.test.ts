@@ -29,7 +29,7 @@ test("also checks for leftover requests before the final reads begin", () => {
   ]);
 });
 
-test("leftovers of a last-moment operation are excused only in a plan with fixed times", () => {
+test("timers left by an operation just before the end are excused only if the run did not wait for them", () => {
   const machines = [machine("n1", 4), machine("n2", 4)];
   const run = record(history("c1 set a 9..11 on=n1"), { machines, settleMs: 10, endMs: 20 });
   expect(noLeftovers.check(run).map(({ summary }) => summary.slice(0, 2))).toEqual(["n2"]);

@@ -98,7 +98,7 @@ describe("the limit on messages after a run has settled", () => {
     ]);
   });
 
-  test("allows a change of primary while a node's last ping is unanswered after a fault", () => {
+  test("allows the extra messages of a failover if a fault left a node's last ping unanswered", () => {
     const pause = { kind: "pause", machine: "n2", startMs: 0, endMs: 5 } as const;
     function isBroken(latenciesMs: readonly (number | null)[], asked = 1, faults = [pause]): boolean {
       const notes = latenciesMs.map((latencyMs, atUs) => ({
@@ -131,7 +131,7 @@ describe("the limit on messages after a run has settled", () => {
     expect(isBroken([1, null], 1, [])).toBe(true);
   });
 
-  test("allows a writer one hinted handoff per replica shortly after a fault", () => {
+  test("allows one extra store message per other replica, for hinted handoff, only shortly after a fault", () => {
     function isBroken(readCount: number, storeCount: number, healMs: number): boolean {
       const run = runOf(
         ["c1 set a 1..2", "c1 set b 3..4", "c1 get b 3020..3022"],

@@ -164,7 +164,7 @@ describe("operations-end", () => {
     expect(check(["c1 get - 6000..6010!"], without(10))).toHaveLength(1);
   });
 
-  test("excuses a failed final read during a long message delay, in a plan with fixed times", () => {
+  test("excuses a final read that fails while a message is held up for long, if the plan does not wait for recovery", () => {
     const during = (fromMs: number, untilMs: number) => ({
       longJourneys: [
         { fromUs: 1_000_000, untilUs: 1_500_000 },
@@ -181,7 +181,7 @@ describe("operations-end", () => {
     expect(check(["c1 get - 6000..6550? error=deadline"], during(5000, 7000))).toHaveLength(1);
   });
 
-  test("does not look up pause time for an operation that reached no machine", () => {
+  test("accepts an operation that was refused before it reached any machine", () => {
     const ownTimeUs = () => {
       throw new Error("there is no machine to ask");
     };

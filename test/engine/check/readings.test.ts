@@ -49,7 +49,7 @@ describe("the order of events in a history", () => {
     expect(await check(missed(5_000_001_000), options)).toMatchObject({ verdict: "linearizable" });
   });
 
-  test("must also be chosen if only timestamp order shows the violation", async () => {
+  test("must be chosen by the user if the history is linearizable in line order but not in timestamp order", async () => {
     const joined = edn(...stale, ...first).replace(":value 1, :time 8000", ":value nil, :time 8000");
     expect(await check(joined, { dialect: { nilRead: "absent" } })).toMatch(
       /^3: line 3 has an earlier timestamp .* in line order the history is linearizable, in timestamp order a violation/,

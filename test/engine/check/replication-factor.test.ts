@@ -56,7 +56,7 @@ describe("replication-factor", () => {
     [["c1 set a 0..1 ttl=500"]],
     [["c1 set b 0..2 ttl=500", "c2 set a 1..3"]],
     [["c1 get - 0..1"]],
-  ])("requires no copies of a key that may have no value: %s", (lines) => {
+  ])("does not report a missing replica of a key that may be deleted, expired or unwritten: %s", (lines) => {
     expect(check(lines, twoOnly, { endMs: 1000 })).toBe(0);
   });
 

@@ -49,7 +49,7 @@ test("with eviction enabled, a stale read is still a violation", () => {
   expect(broken(EVICTING, ...lines)).toEqual(JUDGED);
 });
 
-test("a final read may fail only if it needs to repair a write on a full replica", () => {
+test("a final read may fail only if a full replica keeps it from completing an interrupted write of its key", () => {
   const operationsEnd = defined(invariants.find(({ name }) => name === "operations-end"));
   function mayFail(write: string, full: string, read = "c2 get - 5001..5002! error=unavailable"): boolean {
     const machines = [

@@ -251,7 +251,7 @@ describe("the tripwire (nondeterminism detector)", () => {
     }
   });
 
-  test("keeps named imports guarded between two uses, and guards them again after other code has updated them", () => {
+  test("keeps named imports such as existsSync guarded between runs, even after syncBuiltinESMExports", () => {
     const original = existsSync;
     const isImportGuarded = (): boolean => existsSync !== original;
     const seen: boolean[] = [];

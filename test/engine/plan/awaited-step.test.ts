@@ -40,7 +40,7 @@ describe("for a fault triggered by a step (`when`), a seed draws", () => {
     }
   });
 
-  test("a machine at one end of the links that the fault affects", () => {
+  test("either end of the faulty link as the machine whose message triggers it", () => {
     const faults = faultsOf({ kind: "loss", share: 1, from: "n1", to: "n2", when: { sends: "store" } });
     expect(new Set(faults.map(({ when }) => when?.machine))).toEqual(new Set(["n1", "n2"]));
   });

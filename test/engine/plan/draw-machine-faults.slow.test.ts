@@ -181,7 +181,7 @@ test.each([
   ["no seed", { grace: "3s" }, 2],
   ["every seed", { grace: "9s" }, 2],
 ])(
-  "graceRemarks matches a budget that drops a rolling restart from %s: %j, forgetting %i",
+  "the warning about a too slow rolling restart is right that it is dropped from %s: %j, with %i allowed data losses",
   (seeds, own, forgetting) => {
     const fields = {
       cluster: { machines: 5, replication: 5, durability: "journal" },

@@ -28,7 +28,7 @@ function arrivalsBySecond(workload: object): number[] {
   );
 }
 
-test("even arrivals follow steps, pauses and ramps of the rate", () => {
+test("evenly spaced requests follow a rate schedule with steps, pauses and ramps", () => {
   const rate = [
     { rate: 10 },
     { at: "3s", rate: 0 },

@@ -271,7 +271,7 @@ describe("any valid scenario", () => {
   );
 
   testProperty([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "duplicate")])(
-    "gives the same crash when another fault kind is removed, if the budget drops none",
+    "draws the same remaining faults when one kind of network fault is removed",
     (scenario, seed, kind) => {
       // One that may forget at a time, and one that does.
       const crash = scenario.faults.find((spec) => spec.kind === "crash");

@@ -141,7 +141,7 @@ test("some randomly generated small clusters use unusual machine and key names, 
   ).toBe(true);
 });
 
-test("some small worlds give a spare machine clients before it joins", () => {
+test("some randomly generated small clusters send client requests to a spare machine that joins later", () => {
   const plans = plansOf({ cluster: { machines: 3, spares: 1 }, changes: [{ add: ["s1"] }] });
   const served = plans.filter(({ clients }) =>
     clients.some(({ id, machine }) => /^c\d+$/.test(id) && machine === "s1"),
@@ -150,7 +150,7 @@ test("some small worlds give a spare machine clients before it joins", () => {
   for (const { changes } of served) expect(changes).toHaveLength(1);
 });
 
-test("small worlds with a write-ahead log never use relative TTLs", () => {
+test("randomly generated small clusters with a write-ahead log never use relative TTLs", () => {
   for (const { cluster } of plansOf({ cluster: { machines: 3, durability: "journal" } })) {
     expect(cluster.ttlMode).toBeUndefined();
   }

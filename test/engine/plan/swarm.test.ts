@@ -40,7 +40,7 @@ test("swarm testing disables each fault kind in some seeds, but never all kinds 
   }
 });
 
-test("a fault kind that the swarm weakens draws from the lower part of its ranges", () => {
+test("when swarm testing lowers a fault kind's intensity, its loss rate comes from the lower part of its range", () => {
   for (const { swarm, faults: drawnFaults } of plans({ faults }, 300)) {
     const share = swarm?.["loss"] ?? 0;
     for (const fault of drawnFaults) {

@@ -36,7 +36,7 @@ test("protocol-crashes drops only the disk loss for a policy that needs its disk
   expect(skipReason(scenario, policy)).toBeNull();
 });
 
-test("the 660-hour scenario over-days scales retryMs so that the timer fires 5,000 times", () => {
+test("the 660-hour scenario over-days lengthens retryMs so that a retry timer fires only 5,000 times", () => {
   expect(scenarioForPolicy(shipped("over-days"), {}).timing).toMatchObject({ retryMs: 475_200 });
 });
 

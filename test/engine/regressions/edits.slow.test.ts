@@ -104,7 +104,7 @@ describe("a regression plan saved for older code", () => {
   test.each<[string, Fault[]]>([
     ["never met its step", [powerCut, { ...powerCut, number: 9 }]],
     ['c1#1 (set) ended with "crashed"', [timedCrash]],
-  ])("does not pass if it has the coverage gap: %s", async (gap, faults) => {
+  ])("does not pass if it no longer exercises what it was saved for: %s", async (gap, faults) => {
     const result = await replayRegression({ ...old, policy: policies.fixed, faults }, registry);
     expect(result).toMatchObject({ isAsExpected: false, gaps: [expect.stringContaining(gap)] });
   });

@@ -9,7 +9,7 @@ const card = {
 };
 
 describe("a conditional guarantee", () => {
-  test("is waived only in runs where its own probe fired", () => {
+  test("is waived only in runs in which its own condition occurred", () => {
     expect(endedPromises(card, new Set())("dry")).toBeUndefined();
     expect(endedPromises(card, new Set(["rain"]))("dry")).toBeUndefined();
     expect(endedPromises(card, new Set(["flood"]))("dry")).toBe("flood");

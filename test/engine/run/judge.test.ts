@@ -52,7 +52,7 @@ describe("a violation in a run where a probe waived a guarantee", () => {
     expect(verdictWith([{ probe: "storm", atUs: 40 }])).toEqual([undefined]);
   });
 
-  test("is excused if it depends on operations after the probe fired", () => {
+  test("is excused if it involves operations from after the waiver", () => {
     expect(verdictWith([{ probe: "storm", atUs: 35 }])).toEqual(["storm"]);
     expect(verdictWith([{ probe: "storm", atUs: 25 }])).toEqual(["storm"]);
   });

@@ -58,7 +58,7 @@ const failing =
   });
 
 describe("the liveness phase with only a quorum healed", () => {
-  test("keeps a fault on a machine outside the quorum, and postpones later operations", async () => {
+  test("keeps one of three machines paused, and delays later operations until that pause ends", async () => {
     const { violations, record } = await outcomeOf(
       planWith({ faults: [pause("n3")] }),
       "majority",
@@ -81,7 +81,7 @@ describe("the liveness phase with only a quorum healed", () => {
     expect((await outcomeOf(plan, "all", () => ({}))).violations).toEqual([]);
   });
 
-  test("includes the primary in the quorum if every key needs it", async () => {
+  test("never leaves the fault on the primary if every key depends on it", async () => {
     const plan = planWith({ faults: [pause("n1")] });
     const { violations, record } = await outcomeOf(plan, "primary", () => ({}), { primaries: () => ["n1"] });
     expect(violations).toEqual([]);
@@ -160,7 +160,7 @@ describe("a final read", () => {
     expect(violations).toMatchObject([{ invariant: "operations-end", operations: [{ client: "c3" }] }]);
   });
 
-  test("has one attempt in a plan with fixed times", async () => {
+  test("is not retried if the plan does not wait for recovery", async () => {
     const fixed = planWith({ progress: undefined });
     const { violations, record } = await outcomeOf(
       fixed,
@@ -187,7 +187,7 @@ describe("leftover timers and requests", () => {
     expect(record.history.find(({ id }) => id === "c3#1")?.callUs).toBeGreaterThanOrEqual(9_000_000);
   });
 
-  test("from the final reads are awaited even if another invariant is still violated", async () => {
+  test("left by the final reads are given time to end, even if another invariant is violated", async () => {
     const restless: Invariant = {
       ...noLeftovers,
       name: "restless",
@@ -212,7 +212,7 @@ describe("leftover timers and requests", () => {
     expect(violations.map(({ invariant }) => invariant)).toEqual(["restless"]);
   });
 
-  test("are a violation if they outlast the time limit or a plan with fixed times", async () => {
+  test("that never go away violate no-leftovers, whether or not the run waits for them", async () => {
     for (const plan of [planWith(), planWith({ progress: undefined })]) {
       const { violations } = await outcomeOf(plan, "all", holding(Infinity));
       expect([...new Set(violations.map(({ invariant }) => invariant))]).toEqual(["no-leftovers"]);
@@ -240,7 +240,7 @@ describe("the one fault left active while liveness is checked", () => {
     expect(everywhere).toMatchObject({ fault: { kind: "loss", from: everywhere?.outsiders[0] } });
   });
 
-  test("is a partition instead of a crash if the machine may not lose its memory", () => {
+  test("is turned from a crash into a partition if the machine must keep its memory", () => {
     const crash: Fault = { kind: "crash", ...during, machine: "n2" };
     expect(kept([crash])).toMatchObject({ fault: { kind: "crash", machine: "n2", keepsDisk: true } });
     expect(kept([crash], 1, false)).toMatchObject({ fault: { left: ["n2"], right: ["n1", "n3"] } });

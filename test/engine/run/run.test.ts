@@ -114,7 +114,7 @@ describe("choices set by hand", () => {
     });
   });
 
-  test("are reported as empty for a plan without any", async () => {
+  test("are reported as none applied and none unused if the plan sets none", async () => {
     expect((await run(oneOperation(), options)).choices).toEqual({ appliedCount: 0, notApplied: [] });
   });
 

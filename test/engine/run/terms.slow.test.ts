@@ -151,7 +151,7 @@ test("a planned leader term ends after two responses, and then crashes every lis
   expect(statistics.crashCount).toBe(6);
 });
 
-test("the shipped scenario has time for elections that take six seconds", async () => {
+test("the built-in leader-change scenario completes all its leader changes even if elections take six seconds", async () => {
   const plan = preparePlan(scenario, choice);
   const { record } = await runPlan({
     ...plan,

@@ -71,7 +71,7 @@ describe.each(FAILURES)("the shrunk failure of %s, seed %i, that breaks %s", (sc
 });
 
 test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
-  "keepLikely finds the needed items %j among 100 in logarithmically many tests",
+  "the shrinker's keepLikely narrows 100 items down to the needed %j in logarithmically many tries",
   async (needed: number[]) => {
     let kept = Array.from({ length: 100 }, (_, index) => index);
     let tests = 0;

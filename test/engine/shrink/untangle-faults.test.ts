@@ -46,7 +46,7 @@ test.each([
   ["power-cut", "crash"],
   ["pause", "pause"],
 ] as const)(
-  "shrinking turns %s triggered by a result into a timed %s of the same node",
+  "shrinking replaces the fault %s, triggered by a response, with a %s of that node at a fixed time",
   async (effect, kind) => {
     const plan = planWith({ ...AIMED, effect, target: "node sends a result to its client", lastsMs: 50 });
     const { machine, returnUs } = defined((await recordOf(plan)).history[0]);

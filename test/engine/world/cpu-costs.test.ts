@@ -43,7 +43,7 @@ test.each([1, 8])("a machine with %i busy clients follows Little's law", async (
   expect(Math.max(...latenciesUs(outcome))).toBe(100 * clients);
 });
 
-test("a read waits for the call, the request and the reply to be processed", async () => {
+test("a read's latency includes the CPU time for the operation, its request and its reply", async () => {
   expect(latenciesUs(await simulate({ cpu: { operation: "100us", message: "7us" } }))[0]).toBe(2114);
 });
 
@@ -73,7 +73,7 @@ test("the CPU cost per byte of a message is charged to both its sender and its r
   expect(usedUs(outcome)).toBe(2 * outcome.statistics.network.bytes);
 });
 
-test("a pause suspends an operation in progress, and is measured as the failover gap", async () => {
+test("a 500 ms machine pause adds 500 ms to the running operation, and shows in the failover-gap measure", async () => {
   const faults = [{ kind: "pause", count: 1, lasts: "500ms", between: "1010ms..1510ms" }];
   const outcome = await simulate({ ...alone, cpu: { operation: "4ms" }, faults }, { mix: { set: 1 } });
   expect(latenciesUs(outcome).slice(0, 4)).toEqual([4000, 4000, 504_000, 4000]);

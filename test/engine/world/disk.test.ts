@@ -473,7 +473,7 @@ describe("a sync that fails", () => {
     expect(left).toContain("SAFElosttoo");
   });
 
-  test("is repaired by a later successful replacement", async () => {
+  test("no longer matters once the file is successfully replaced: the new content survives a crash", async () => {
     for (let seed = 1; seed <= 30; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);
       const { told, append, sync, replace } = user(registry);

@@ -20,10 +20,13 @@ describe("the load estimator", () => {
     expect(Math.max(...errors)).toBeLessThan(0.15);
   });
 
-  test.each([[[3000]], [[]]])("follows a surge within 100 ticks, with changes expected at %j", (expected) => {
-    const surge = estimates((tick) => (tick < 3000 ? 0.3 : 1), expected).slice(3000, 3100);
-    expect(sumOf(surge, Number) / 100).toBeCloseTo(1, 1);
-  });
+  test.each([[[3000]], [[]]])(
+    "tracks a sudden rise in load within 100 ticks, given advance notice of changes at %j",
+    (expected) => {
+      const surge = estimates((tick) => (tick < 3000 ? 0.3 : 1), expected).slice(3000, 3100);
+      expect(sumOf(surge, Number) / 100).toBeCloseTo(1, 1);
+    },
+  );
 });
 
 describe("the origin's queue of background traffic", () => {
@@ -53,7 +56,7 @@ describe("the origin's queue of background traffic", () => {
     expect(queue.levels().queued / backlog).toBeCloseTo(1, 1);
   });
 
-  test("works off the backlog of a hang with its spare capacity", () => {
+  test("drains at the rate of its spare capacity after the origin hangs for 40 s", () => {
     const queue = queueAt(500);
     queue.setSlowdown(Infinity);
     queue.advance(40e6);

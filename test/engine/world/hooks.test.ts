@@ -16,7 +16,7 @@ function board(detours: Record<string, number>, untilUs = 1_000_000) {
 
 const life = { id: "n1", isAlive: true, crash() {} };
 
-test("hooks.maybe returns true with the plan's probability, and never for an unlisted detour", () => {
+test("hooks.maybe(name) is true with the probability that the plan gives that name, and never for an unlisted name", () => {
   const hooks = board({ often: 0.25, always: 1, never: 0 }).hooksOf(life);
   const taken = (detour: string) =>
     Array.from({ length: 4000 }, () => hooks.maybe(detour)).filter(Boolean).length;

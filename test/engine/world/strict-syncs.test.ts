@@ -40,17 +40,20 @@ test.each([
   ["", "\0\0\0\0e"],
   ["ab", "ab\0\0e"],
   ["abcd", "abcde"],
-])("after a failed sync of abcd, writing %j again and appending e leaves %j", (again, saved) => {
-  const tree = new FileTree(() => 0);
-  const file = new StoredFile(tree.attributes(0o644, 0));
-  file.write(0, Buffer.from("abcd"), 0);
-  tree.beginSync(file)(false);
-  file.write(0, Buffer.from(again), 0);
-  file.write(4, Buffer.from("e"), 0);
-  tree.beginSync(file)(true);
-  file.crash(0.99, 0);
-  expect(Buffer.from(file.read(0, 9)).toString()).toBe(saved);
-});
+])(
+  'a failed sync loses "abcd" for good: rewriting %j, appending "e" and syncing leaves %j on disk',
+  (again, saved) => {
+    const tree = new FileTree(() => 0);
+    const file = new StoredFile(tree.attributes(0o644, 0));
+    file.write(0, Buffer.from("abcd"), 0);
+    tree.beginSync(file)(false);
+    file.write(0, Buffer.from(again), 0);
+    file.write(4, Buffer.from("e"), 0);
+    tree.beginSync(file)(true);
+    file.crash(0.99, 0);
+    expect(Buffer.from(file.read(0, 9)).toString()).toBe(saved);
+  },
+);
 
 test("the write-ahead log survives a power cut after a process was killed right after its rename", async () => {
   const files = new FileTree(() => 0);

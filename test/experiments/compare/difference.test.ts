@@ -107,7 +107,7 @@ test("planWith points a plan at the build to compare: a folder as a cache releas
   expect(planWith({ ...plan, policy: "./mine.ts" }, file)).toEqual({ ...plan, policy: "./old.ts" });
 });
 
-test("a comparison row shows the lowest seed with the most visible kind of difference", () => {
+test("a build comparison shows as its example the lowest seed with the most serious kind of difference", () => {
   const job = { scenario: { name: "calm" }, policy: "abd" } as unknown as Job;
   const inside = { kind: "inside", summary: "i" } as const;
   const checks = { kind: "checks", summary: "c" } as const;

@@ -165,12 +165,12 @@ describe("the interleavings of two one-message calls on different machines", () 
     expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
   });
 
-  test("include no overlapping one when atOnce is 1", async () => {
+  test("number two if only one operation may run at a time", async () => {
     expect((await search(toy, { isExact: true, atOnce: 1 })).end?.orders).toBe(2);
   });
 });
 
-test("SeenStates skips a state only if an earlier visit covers its constraints, even after resizing", () => {
+test("SeenStates treats a state as already explored only if an earlier visit's bits include the new ones, also after it grows", () => {
   const seen = new SeenStates();
   const all = Array.from({ length: 5000 }, (_, index) => [Math.imul(index, 0x9e3779b1), index] as const);
   const added = (bits: number): number => all.filter(([high, low]) => seen.add(high, low, bits)).length;

@@ -235,7 +235,7 @@ describe("dominance between policies", () => {
     );
   });
 
-  test("does not hold with even an insignificantly worse stale-hit rate", () => {
+  test("does not rank a policy as better if its stale-hit rate is worse at all, even within the noise", () => {
     const report = reportOf("stale-hits < 5%", (policy) => about(policy === "abd" ? 0.001 : 0.002, 0.01));
     expect(sentences(report).at(-1)).toBe("No policy is dominated.");
   });

@@ -211,7 +211,7 @@ describe("conclusions agree with the paired differences in the table", () => {
   });
 });
 
-test("the table distinguishes a waived guarantee from one that the policy never gave", () => {
+test('a study\'s table says "violated while waived" or "violated, not guaranteed", depending on what the policy promised', () => {
   const broken = ["regular", "linearizable"].map((invariant) => ({
     invariant,
     isPromised: false,

@@ -92,7 +92,7 @@ describe("claims of the study giving-up", () => {
 });
 
 describe("claims of the studies on expiry", () => {
-  test("naive serves no expired value if no reader has to fetch a copy", async () => {
+  test("naive serves no expired value when every node already holds a copy of each key", async () => {
     const expired = experiment("expiry-and-clocks", "right-clocks", "expired-keys");
     const network = (delay: string): Edit => [
       "  phases:",

@@ -64,7 +64,7 @@ test.each([
   },
 );
 
-test("an overloaded origin that sheds queries counts as steady, so its goodput bound is met", async () => {
+test("an origin database that rejects its excess load still meets a goodput target just below its capacity", async () => {
   const origin = { concurrency: 1, serviceTime: "100ms", queueMax: 2 };
   expect(await verdicts(["goodput > 9"], { origin, workload: { rate: 20 } })).toEqual(["met"]);
 });
@@ -85,7 +85,7 @@ test("read-outage counts an origin outage even if no machine crashed", async () 
   expect(await verdicts(["read-outage < 4s", "read-outage < 6s"], {}, { faults })).toEqual(["missed", "met"]);
 });
 
-test("a stale-age bound below the TTL is undecided if a value is still stale at the end of the run", async () => {
+test("a 60 s limit on staleness is undecided if a value with a 300 s TTL is still stale when the run ends", async () => {
   const scenario = {
     origin: { concurrency: 10 },
     application: { reads: "cache-aside", ttl: "300s", warm: true },
@@ -96,7 +96,7 @@ test("a stale-age bound below the TTL is undecided if a value is still stale at 
   expect(await verdicts(bounds, scenario)).toEqual(["missed", "undecided", "met"]);
 });
 
-test("an origin-load bound is undecided if the TTL is longer than the run", async () => {
+test("a limit on origin load is undecided if cached values would expire only after the run ends", async () => {
   // Three keys that expire every minute cause 0.05 queries a second.
   const scenario = {
     application: { reads: "cache-aside", ttl: "60s" },

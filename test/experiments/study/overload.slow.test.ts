@@ -33,7 +33,7 @@ beforeAll(async () => {
   });
 });
 
-test("an overload timeline shows normal goodput before the fault, and double load with none after it", () => {
+test("an overload study's timeline shows normal goodput before the fault, and afterwards twice the load and no successes", () => {
   const { goodput, origin, p50Ms, p99Ms, hitRatio, faults } = defined(report.rows[0]?.timeline);
   const at = (second: number) =>
     [goodput, defined(origin).load, p50Ms, p99Ms, hitRatio].map((values) => values[second]);

@@ -88,7 +88,7 @@ describe("confidence intervals over seeds", () => {
     });
   });
 
-  test("assume that unseen runs may be as bad as the policy's worst run", () => {
+  test("lower the availability estimate as if further runs could be as bad as the worst one seen", () => {
     const figures = Array.from({ length: 10 }, (_, run): Figure => ({
       kind: "ratio",
       part: run === 0 ? 40 : 50,

@@ -105,7 +105,7 @@ describe("a study's recommended policy", () => {
     expect(textOf(report)).toMatch(/not recommended. On the fresh seeds 21 to 40, it misses .* with seed 40/);
   });
 
-  test("is withdrawn if one outage on a fresh seed takes its availability below the bound", async () => {
+  test("is withdrawn if an outage in one confirmation run takes its availability below the required level", async () => {
     const { search } = await reportOn({ bounds: ["availability > 99%"] }, (seed) => ({
       availability: ratio(seed === 30 ? 50 : 100, 100),
     }));
@@ -122,7 +122,7 @@ describe("a study's recommended policy", () => {
   );
 });
 
-test("a safe rate is lowered until fresh seeds survive it", async () => {
+test("the recommended request rate is lowered step by step until runs with new seeds pass", async () => {
   const confirm = (limit: number) =>
     confirmRate({ from: 50, precision: 0.25 }, { passed: 100, failed: 120 }, async (rate) => rate < limit);
   expect(await confirm(70)).toEqual({ passed: 64, failed: 80 });
@@ -147,7 +147,7 @@ describe("availability over a year", () => {
     );
 
   test.each([10, 600])(
-    "is based on 24 outages of 5 s, independent of the run length of %i s",
+    "counts 24 outages of 5 s as 2 minutes of downtime, whatever the simulated run's length (%i s)",
     async (seconds) => {
       const report = await yearOf({}, seconds);
       expect(report.rows[0]?.yearly?.["availability"]?.value).toBeCloseTo(1 - 120 / 31_536_000, 12);

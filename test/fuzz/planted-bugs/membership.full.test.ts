@@ -47,7 +47,7 @@ test("a fuzzer catches anti-entropy that stops at the first record a full node c
   expect(await firstProblem(checkComparisonOnFullNode, DRAWS)).toMatch(/which had room/);
 });
 
-test("a fuzzer catches a handover that counts records a full node could not store", async () => {
+test("a fuzzer catches a planted bug in which a handover counts as complete although a full node rejected records", async () => {
   const send = Reflect.get(PullSession.prototype, "send");
   vi.spyOn(PullSession.prototype, "send").mockImplementation(function (this: PullSession) {
     this.isWhole = true;

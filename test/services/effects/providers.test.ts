@@ -94,10 +94,13 @@ test("undo marks both of two requests that differ only in their method as undone
   expect(sent.map((each) => defined(each).isUndone)).toEqual([true, true]);
 });
 
-test.each(["unref", "addListener"])("undo does not restore a state object that has a method %s", (method) => {
-  const part = { [method]: () => {}, n: 0 };
-  const { store, send } = standIn({ part });
-  send({ handle: () => part.n++ });
-  store.undo(store.take());
-  expect(part.n).toBe(1);
-});
+test.each(["unref", "addListener"])(
+  "undo leaves alone a mock service's state object that has the method %s, like a timer or emitter",
+  (method) => {
+    const part = { [method]: () => {}, n: 0 };
+    const { store, send } = standIn({ part });
+    send({ handle: () => part.n++ });
+    store.undo(store.take());
+    expect(part.n).toBe(1);
+  },
+);

@@ -166,7 +166,7 @@ test("an id source configured by the user is not overwritten", async () => {
 });
 
 test.each([400, 401])(
-  "a validator that responds %i causes only the rejected request bodies to be relearned",
+  "when a validator responds %i, init learns a new body only for the route whose body was rejected",
   async (status) => {
     const validated =
       (minLength: number): Handler =>

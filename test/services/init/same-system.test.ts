@@ -113,7 +113,7 @@ secrets: { key: { file: ./key.txt } }
   });
 
   test.each(["node /app/api.js", "sh -c 'cd /app && node api.js'"])(
-    "does not report the mount that %s runs from as omitted",
+    "lists an unused volume as left out, but not the one that holds the code for the command %s",
     (command) => {
       const service = { image: "node:22", volumes: [".:/app", ".:/backup"], command };
       const compose = JSON.stringify({ services: { api: service } });

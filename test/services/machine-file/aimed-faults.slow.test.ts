@@ -116,7 +116,7 @@ test("a persistent fault hits each retry until the fault ends", async () => {
   expect(facts.map(({ atUs }) => halfSeconds(atUs))).toEqual([1, 1, 1, 4]);
 });
 
-test("a persistent crash at startup fires at most four times", () => {
+test("a recurring fault that crashes a program at startup fires at most four times", () => {
   const start: StepKind = { name: "start", timesUs: [], effects: ["crash"] };
   const sees = createTargetMatcher({ ...aimed("crash", "start"), persists: true }, new Map());
   expect(Array.from({ length: 50 }).filter(() => sees(start, 1e6))).toHaveLength(4);
@@ -155,7 +155,7 @@ test('otherChoices: "mildest" does not change a program\'s random UUIDs', async 
   expect((await idsOf({ otherChoices: "mildest", rules: [] })).size).toBe(1);
 });
 
-test("fault targeting weights rare and frequent steps equally, and abandons a step that never recurs", () => {
+test('a fault aimed at "any" step picks rare and frequent steps equally often, and moves on if its step never recurs', () => {
   const kindOf = (name: string, timesUs: number[]): StepKind => ({ name, timesUs, effects: ["crash"] });
   const [beat, vote] = [kindOf("beat", [1, 2, 3, 2e6]), kindOf("vote", [4, 1e6])];
   const kinds = new Map([beat, vote].map((kind) => [kind.name, kind]));

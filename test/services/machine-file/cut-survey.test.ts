@@ -120,7 +120,7 @@ test("a 12-second budget cuts the listing of request pairs short to leave time f
   expect(short.pairs.length).toBeGreaterThan(0);
 });
 
-test("a budget that ends during the listing keeps the pairs so far, and names the unfinished routes", async () => {
+test("if time runs out while listing request pairs, those found so far are kept and the unfinished route is named", async () => {
   const whole = await racesOf({});
   const cut = await racesOf({ writesMax: whole.sentCount - 1 });
   expect(cut.sentCount).toBeLessThan(whole.sentCount);
@@ -132,7 +132,7 @@ test("a budget that ends during the listing keeps the pairs so far, and names th
   expect(defined(whole.obligations).map(({ why }) => why)).toEqual([undefined, undefined, undefined]);
 });
 
-test("a budget that ends while faults are listed keeps a pair for each route, and names the routes without faults", async () => {
+test("if time runs out while planning faults, each route keeps one race to test, and routes without faults are listed", async () => {
   let faultsAreDue = false;
   const routes: Routes = { "GET /all": listing(...TABLES) };
   for (const table of TABLES)

@@ -66,7 +66,7 @@ test("a failed fsync crashes the program with EIO, and the program restarts", as
   expect(logs?.at(-1)).toMatchObject({ incarnation: 2, text: "cleaned" });
 });
 
-test("after a power cut in a blocking sync, the program cannot clean up", async () => {
+test("a program whose machine loses power during a synchronous fsync runs no cleanup code", async () => {
   const { history, logs } = await runWith({ faults: [{ kind: "torn-write", ...early }] });
   expect(history.map(({ result }) => result)).toEqual(["indeterminate", "ok"]);
   expect(logs?.at(-1)).toMatchObject({ incarnation: 2, text: "untouched" });

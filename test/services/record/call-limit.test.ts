@@ -27,11 +27,14 @@ test.each<[string, Partial<RecordedCall>]>([
   ["an operation in the query", { url: "https://queue.example/?do=send" }],
   ["a message in its response", { answer: encoded({ messages: [{ text: "hello" }] }) }],
   ["a new state in its response", { answer: encoded({ state: "done" }) }],
-])("after 200 polls, a recording keeps 50 of them, and a call with %s", (_, difference) => {
-  const polls = Array.from({ length: 200 }, (__, at) => poll(at));
-  const other = { ...poll(200), ...difference };
-  expect(keptOf([...polls, other])).toEqual([...polls.slice(0, 50), other]);
-});
+])(
+  "the recorder keeps only 50 of 200 similar polls, but also a later call that differs by %s",
+  (_, difference) => {
+    const polls = Array.from({ length: 200 }, (__, at) => poll(at));
+    const other = { ...poll(200), ...difference };
+    expect(keptOf([...polls, other])).toEqual([...polls.slice(0, 50), other]);
+  },
+);
 
 test("the recorder keeps at most 1,000 outgoing calls even if each has different fields", () => {
   const calls = Array.from({ length: 1100 }, (_, at) => ({ ...poll(at), body: encoded({ [`f${at}`]: 1 }) }));

@@ -48,7 +48,7 @@ test.each<[string, Script, string[]]>([
   ["a rejected request", () => get(401), []],
   ["a missing item", () => get(200).then(() => get(404)), []],
   ["a server error after a fault", (sim) => sim.restart("api").then(() => get(503)), []],
-])("simulate passes, with only the expected warnings, for %s", async (_, script, expected) => {
+])("simulate passes, at most with a warning, a script that meets %s", async (_, script, expected) => {
   const warnings: string[] = [];
   await simulate(ONE, script);
   await simulate({ ...ONE, onUnchecked: (text) => void warnings.push(text) }, script);

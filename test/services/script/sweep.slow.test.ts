@@ -43,7 +43,7 @@ test("the fault sweep drops the response to a program's outgoing call, and the r
   });
 });
 
-test("a mock service with trouble: {} gets no faults, and the untried faults name their source lines", async () => {
+test("a mock service with `trouble: {}` is never made to fail or respond late, and those faults are listed as untried", async () => {
   const { summary, untried } = await simulate(
     { ...QUICK, system: systemWith("reliable", "{}") },
     chargesOnce,

@@ -12,7 +12,7 @@ test("aliasesBetween maps generated ids to their earlier values, but not the tex
 });
 
 test.each(["originalMa…", "[hidden]"])(
-  "a report line that ends with %s inside a cookie does not cause redaction in the next line",
+  "hiding secrets leaves the next line intact when a line ends with %s in the middle of a cookie",
   (end) => {
     const next = `  B  update "feature_strategies" set "archived_at" = null where "name" = 'flag-one'`;
     const steps = [String.raw`  A  select sess from sessions → {"sess":"{\"cookie\":{\"${end}`, next];
@@ -36,11 +36,11 @@ test.each<[unknown, unknown, [string, unknown][]]>([
       ["100002", 100_003],
     ],
   ],
-])("aliasesBetween(%j, %j) returns %j", (now, first, expected) => {
+])("ids in %j are matched to those of the first run, %j, as %j", (now, first, expected) => {
   expect([...aliasesBetween(now, first)]).toEqual(expected);
 });
 
-test("renamed keeps a number numeric if its replacement is numeric", () => {
+test("renamed replaces ids by their aliases, and keeps a numeric id a number if its alias is numeric", () => {
   const aliases = new Map([
     ["100001", "100002"],
     ["100003", "new row"],

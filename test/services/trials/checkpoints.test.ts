@@ -490,7 +490,7 @@ test.each([
   },
 );
 
-test("a second write to a route is searched if it has a limit that the first lacks", async () => {
+test("the race search also tests a route's second recorded request if only that one draws on a limited stock", async () => {
   const take: Routes[string] = async ({ read, write, body }) => {
     const row = defined((await read("events")).find(({ id }) => id === body["id"]));
     const left = Number(row["left"]) - Number(body["sum"]);
@@ -709,7 +709,7 @@ test.each([
   [true, []],
   [false, [NO_RIVAL]],
 ])(
-  "two administrators leaving at once are raced only if the second may leave: %s",
+  "the race search has two administrators leave a team at once, unless the second gets 403 (may leave: %s)",
   async (mayLeave, unraced) => {
     const routes: Routes = {
       async team({ write }) {

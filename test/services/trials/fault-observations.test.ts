@@ -52,7 +52,7 @@ test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?:
   ["an answer with a price", false, { z: 900 }, { answer: { y: 171 } }],
   ["a link for the client", false, { z: 900 }, { answer: { u: LINK }, told: { v: LINK } }],
 ])(
-  "placesOrder for an outgoing call with %s returns %s",
+  "whether an outgoing call with %s counts as placing an order is %s",
   (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
     const trial = seen([sent(path, body)], {
       calls: [httpCall(path, { body, ...more })],
@@ -171,7 +171,7 @@ test("the suggested fix is specific to the database in use", () => {
   expect(startRepairOf(["http"])).toMatch(/wait for$/);
 });
 
-test("placesOrder finds a quantity in JSON that was sent without a content type", () => {
+test("an outgoing call with an amount in its JSON body counts as placing an order, even without a content type", () => {
   function orders(body: Data): boolean {
     const trial = seen([sent("/q", JSON.stringify(body))], { calls: [httpCall("/q", { body })] });
     return placesOrder(defined(new Variation(() => true).outcomeOf(trial).rows[0]), trial);

@@ -796,7 +796,7 @@ test("two warnings about the same unsent mail are grouped under one cause, even 
   expect(cause({ whole: [a, b], left: [a], ...OK })).not.toBe(unsent);
 });
 
-test("a suspected failure that a fresh run does not reproduce is listed as unconfirmed, unless it healed", () => {
+test("a suspected partial failure that a rerun does not show is listed as unconfirmed, or as a warning if it repaired itself", () => {
   const suspected = { orderCount: 1, isSuspect: true, suspicion: "Suspected." };
   const listed = (last: object) =>
     warningOf({ scenario: "partial-failures" }, suspected, { orderCount: 1, isSuspect: false, ...last });

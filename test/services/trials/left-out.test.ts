@@ -211,7 +211,7 @@ describe("bookkeeping columns (versions and timestamps)", () => {
       ["t.y"],
     ],
     ["Mongoose's version", [sample({ __v: 0 }, { __v: 1 })], ["t.__v"]],
-  ])("bookkeepingIn finds the expected columns for %s", (_, samples, expected) =>
+  ])("are told apart from real data by how they change: %s", (_, samples, expected) =>
     expect(bookkeepingIn(samples)).toEqual(expected),
   );
 

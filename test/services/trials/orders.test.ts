@@ -114,9 +114,12 @@ describe("profileOf", () => {
     [[], { tookMs: 3 }, false],
     [[], { tables: ["a"] }, false],
     [["r a"], {}, false],
-  ])("for the calls %j and the observations %j, isAtomic is %s", (steps, seen, isAtomic) => {
-    expect(profile(steps, { tookMs: 2, ...seen }).isAtomic).toBe(isAtomic);
-  });
+  ])(
+    "whether a request with the calls %j and the timings %j cannot be interrupted by another is %s",
+    (steps, seen, isAtomic) => {
+      expect(profile(steps, { tookMs: 2, ...seen }).isAtomic).toBe(isAtomic);
+    },
+  );
 
   test.each([
     ["r a", "r a", false],
@@ -167,7 +170,7 @@ describe("choice of interleavings", () => {
     ]);
   });
 
-  test("if a request makes no calls, the second starts at fixed offsets and at each later timer", () => {
+  test("a request without database calls is raced by starting the second at fixed delays and at each of its timers", () => {
     const one = profile([], { tookMs: 40, waits: [0.5, 30.5, 30.5, 45] });
     expect(twice(one)).toEqual(["0 0 ms", "0 20 ms", "0 30.5 ms"]);
     expect(twice(profile([], { tookMs: 4 }), { isThorough: true })).toEqual(
@@ -258,13 +261,13 @@ describe("choice of request pairs", () => {
     (await pairsOf(...args)).map(({ requests }) => requests.join(" + "));
   const edit = operation("a", ["r t", "w t"]);
 
-  test("a write is paired with itself and tried alone, with its reads and its settling time", async () => {
+  test("a lone write is raced against itself, keeping its verification read and its wait for background work", async () => {
     expect(await pairsOf([{ ...edit, settleMs: 400 }])).toEqual([
       { before: [], requests: ["a", "a"], reads: ["read"], settleMs: 400, isTriedAlone: true },
     ]);
   });
 
-  test("a write is also paired with variants for other values, half the fields, limits and resources", async () => {
+  test("a write is raced against itself, and against variants with other values, fewer fields or another resource", async () => {
     const accepts = ["values=2,amount=1", "half=0", "half=1,values=1", "resource=1", "resource=2"];
     const limit = ["last", "next"].map((id) => ({ ...edit, request: requestOf("a", id) }));
     expect(await namesOf([edit], accepts, 1, limit)).toEqual([

@@ -133,7 +133,7 @@ test("search mode returns a suspected race without confirming it from a fresh bo
   ]);
 });
 
-test("a suspected race is listed as unconfirmed unless its replay confirms it or sees it heal", async () => {
+test("a suspected race that a rerun does not show is listed as unconfirmed, unless the damage repaired itself", async () => {
   const { suspicion = "" } = await tried({ inTurn: counts, race: () => stored(1, 1) }, false);
   expect(suspicion).toContain("lost-update");
   const listed = (last: object) =>
@@ -272,7 +272,7 @@ test("two racing requests that both get 200, where one should get 409, give exac
   expect(await rulesOf({ inTurn, race: (nth) => stored(2 - nth, 1 + nth) })).toEqual(["both-accepted"]);
 });
 
-test("a duplicated value gives a single duplicate-value finding", async () => {
+test("two racing requests that store the same number give exactly one duplicate-value finding", async () => {
   const rows = (...values: number[]) => ({ effects: values.map((n, id) => added("zork", { id, n })) });
   expect(
     await rulesOf({ inTurn: (count) => rows(...[1, 2].slice(0, count)), race: () => rows(1, 1) }),

@@ -92,7 +92,7 @@ describe("concurrent reads by two users", () => {
   });
 
   test.each([false, true])(
-    "reveal a data leak only in a leaky service (constant body: %s)",
+    "are reported if one user gets the other's data, and pass otherwise (same request body: %s)",
     async (isConstant) => {
       const source = twoUsers(isConstant);
       expect((await search("races", notes("leaky"), { source })).rules).toEqual(["leak"]);

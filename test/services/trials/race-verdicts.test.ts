@@ -467,16 +467,19 @@ test.each([
   ["repeats it too", numbered(1, 1), "other-state"],
   ["keeps it distinct", numbered(1, 2), "duplicate-value"],
   ["refuses one", seen([200, 429], []), "duplicate-value"],
-])("a duplicated value is classified by whether a sequential run within one second %s", (_, order, kind) => {
-  const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
-  const controls = {
-    orders: [outcomeOf(numbered(1, 2))],
-    inOneSecond: outcomeOf(order),
-    parts: null,
-    privateTexts: null,
-  };
-  expect(judge(outcomeOf(numbered(1, 1)), controls)).toMatchObject({ kind });
-});
+])(
+  "two racing requests with the same value count as a duplicate unless running them in turn repeats it: such a run %s",
+  (_, order, kind) => {
+    const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
+    const controls = {
+      orders: [outcomeOf(numbered(1, 2))],
+      inOneSecond: outcomeOf(order),
+      parts: null,
+      privateTexts: null,
+    };
+    expect(judge(outcomeOf(numbered(1, 1)), controls)).toMatchObject({ kind });
+  },
+);
 
 test.each([
   { key: "stable", ids: ["ann", "ann"], writers: [], balance: 10, rule: "lost-update" },

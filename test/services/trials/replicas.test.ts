@@ -104,7 +104,7 @@ test.each([
   ["create table if not exists a", null, true, false],
   ["create table a", null, false, false],
 ])(
-  'at first start, "%s" (transaction %s, is a response: %s) is slowed down: %s',
+  'whether the first start delays "%s" (transaction %s, is a response: %s) to provoke a race is %s',
   (kind, transaction, isAnswer, expected) => {
     const site = scriptedSite({});
     let isProlonged = false;

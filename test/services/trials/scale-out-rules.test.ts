@@ -79,7 +79,7 @@ describe("surplusOf (effects duplicated by a second instance)", () => {
     [{ bytes: 21_000_015 }, 1, 2, 0],
     [{ service: "api" }, 1, 2, 0],
   ])(
-    "flags only real duplication of the effect %j: %i times on one instance, %i on two",
+    "reports the effect %j, seen %i times with one instance and %i with two, only if it is truly duplicated",
     (row, one, all, found) => {
       expect(surplusOf(counts([effect(row, one)]), counts([effect(row, all)]))).toHaveLength(found);
     },
@@ -91,7 +91,7 @@ describe("surplusOf (effects duplicated by a second instance)", () => {
     ["balance", 73, 0],
     ["attempts", 80, 0],
   ])(
-    "a second instance is flagged only for repeating a debit: %s goes from 100 to %i instead of 90",
+    "reports a change only if it is exactly a doubled debit: %s goes from 100 to %i instead of 90",
     (field, value, found) => {
       const update = (to: number) =>
         counts([effect({ id: 100_001, [field]: 100 }, -1), effect({ id: 100_001, [field]: to })]);

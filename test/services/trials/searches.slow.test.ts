@@ -33,19 +33,22 @@ describe("the race search", () => {
   test.each([
     { of: "the second", isOfClock: true, expected: [] },
     { of: "the stored rows", isOfClock: false, expected: ["duplicate-value"] },
-  ])("a value derived from $of that two requests share violates $expected", async (given) => {
-    const { rules } = await search("races", {
-      async "POST /a"(handling) {
-        const { length } = await handling.read("a");
-        const value = given.isOfClock ? signed(handling) : `number-${length}`;
-        await handling.write({ a: { value } });
-        // The orders wait for this, so their requests lie seconds apart.
-        handling.after(1000, () => handling.write({ b: {} }));
-        return { value };
-      },
-    });
-    expect(rules).toEqual(given.expected);
-  });
+  ])(
+    "reports two requests that get the same value only if it is not time-based: one derived from $of gives $expected",
+    async (given) => {
+      const { rules } = await search("races", {
+        async "POST /a"(handling) {
+          const { length } = await handling.read("a");
+          const value = given.isOfClock ? signed(handling) : `number-${length}`;
+          await handling.write({ a: { value } });
+          // The orders wait for this, so their requests lie seconds apart.
+          handling.after(1000, () => handling.write({ b: {} }));
+          return { value };
+        },
+      });
+      expect(rules).toEqual(given.expected);
+    },
+  );
 
   test("a one-time token accepted twice is found, even though tokens signed in one second are equal", async () => {
     async function issue(handling: Handling) {
@@ -101,7 +104,7 @@ describe("the partial-failure search", () => {
     expect(await rulesOf(inTwoSteps, { settings: { checks: { "all-or-none": "off" } } })).toEqual([]);
   });
 
-  test("search mode marks suspected failures without reporting findings", async () => {
+  test("in its first pass only marks trials as suspect, and reports no finding yet", async () => {
     const { rules, pairs } = await search("partial-failures", inTwoSteps, { isSearch: true });
     expect([rules, pairs.map(({ isSuspect }) => isSuspect)]).toEqual([[], [true, true, true, false]]);
   });
@@ -133,7 +136,7 @@ describe("the partial-failure search", () => {
       (await search("partial-failures", routes)).pairs.find(({ faults }) => faults?.[0]?.fault === "error"),
     );
 
-  test("a failed job that is retried within minutes counts as healed", async () => {
+  test("reports no bug if a failed background job is retried successfully within minutes", async () => {
     const pair = await atJob(withJob(200_000, () => ({ id: "one" })));
     expect(pair).toMatchObject({ isSuspect: false, hasHealed: true, orderCount: 4 });
   });
@@ -240,7 +243,7 @@ describe("the partial-failure search", () => {
     [true, "leftover"],
     [false, "rest-never-comes"],
   ])(
-    "with an optional second write (%s), a kill before that write is reported as %s",
+    "a kill between two writes, where the second is optional (%s), is reported under the rule %s",
     async (isOptional, rule) => {
       const { findings } = await search("partial-failures", {
         async "POST /a"({ read, write, body }) {
@@ -298,7 +301,7 @@ describe("searches on unusual services", () => {
     [{ critical: ["POST /x"] }, 0],
     [{ ignore: ["POST /y"] }, 1],
   ])(
-    "with the settings %j, %i note lists an outgoing call not recognized as critical",
+    "with the settings %j, %i note warns that a call to an outside service was not treated as critical",
     async (partialFailures, count) => {
       const routes: Routes = {
         "POST /a": ({ post, write, body }) => post("/x", body).then(() => write({ a: body })),

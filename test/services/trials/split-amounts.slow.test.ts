@@ -91,7 +91,7 @@ test("the partial-failure search reports nothing for a debit that is stored atom
   expect(await rulesOf([atomicDebit], 5)).toEqual([]);
 });
 
-test("a counter next to a row with a quantity of 1 is not mistaken for a balance", async () => {
+test("a counter incremented without its ledger row gets only a warning, since it is not taken for a balance", async () => {
   expect(await rulesOf([counter, ledger], 1)).toEqual(["leftover"]);
 });
 

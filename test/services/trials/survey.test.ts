@@ -76,7 +76,7 @@ describe("probing each route before a search", () => {
     [429, "tries", false],
     [500, "tries", false],
   ])(
-    'keeps a %i response that writes to the table "%s" for the race search: %s',
+    'whether a request that gets %i but writes to the table "%s" is kept for the race search is %s',
     async (status, table, isKept) => {
       const { survey, runner } = await surveyed({
         "POST /a": ({ write, body }) => write({ [table]: body }).then(() => status),

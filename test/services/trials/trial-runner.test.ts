@@ -87,7 +87,7 @@ test("with endsAtRefusal, a sequence stops at the first rejected request", async
   expect(await statuses(false)).toEqual([200, 409, 200]);
 });
 
-test("the deletes option removes rows before the reads, and the undo leaves no rows", async () => {
+test("a trial with the deletes option empties that table before its verification reads, and leaves no rows behind", async () => {
   const { observe, tables } = await opened();
   const { reads } = await observe([ADD, OTHER], { reads: [LIST], deletes: "a" });
   expect([reads[0]?.body, tables()]).toEqual([{ a: [] }, []]);
@@ -126,7 +126,7 @@ test("writes made by a verification read do not count as a trial's effects, but 
   expect(tables()).toEqual([]);
 });
 
-test("OpenTrial attributes a Redis key to the read that filled it, despite the id in its name", async () => {
+test("a Redis key such as visits:7 that a verification read fills is not counted as an effect of the trial", async () => {
   const { site, runner } = await opened();
   site.calls.listen((call) => {
     if (call.to === "db")
@@ -197,7 +197,7 @@ test("the inSecondAfter option starts a trial only once the clock has moved into
 });
 
 test.each([true, false])(
-  "ending an attempt, a rejected setup or a state change restarts unless undo succeeds (%s)",
+  "the service is restarted after a trial or setup step only if its writes could not be undone (undone: %s)",
   async (isUndone) => {
     const steps = [
       (runner: TrialRunner) => new OpenTrial(runner).end(),

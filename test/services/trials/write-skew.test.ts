@@ -75,7 +75,7 @@ test("the race search finds that two routes, each checking the other's table, bo
   expect(causes).toEqual([expect.stringMatching(/^both-accepted: (?:handles|orgs)/)]);
 });
 
-test("two routes that share a namespace are reported as not raced if they accept no common name", async () => {
+test("two routes that create unique names are listed as untested for races if no name is accepted by both", async () => {
   expect(await namesOf((name) => ["ally", "acme"].includes(name))).toEqual({
     causes: [],
     unraced: ["no name was accepted by both it and POST /orgs"],

@@ -42,7 +42,7 @@ async function systemOf(name: string, BROKEN: string, exclude: string[] = []): P
   );
 }
 
-test("a route counts once as a working write if it changes a file, now or later, or a read's result", async () => {
+test("a write route counts as working if it changes a file, at once or later, or changes what a read returns", async () => {
   const { outcomes } = await prove(await systemOf("sound", ""));
   expect(writesOf(outcomes)).toEqual({ count: 6, workedCount: 6, causes: [] });
 });

@@ -83,7 +83,7 @@ test("recorded socket.io long polling is turned into connect and emit requests, 
   ]);
 });
 
-test("a socket step repeats the earlier subscriptions of its namespace, except for leave", () => {
+test("a recorded socket.io request first rejoins the rooms that were joined earlier in its namespace", () => {
   const steps = parseScript(`requests:
     - { name: listen, request: SOCKETIO /io/ }
     - { name: other, request: "EMIT /io/#/admin#join" }

@@ -36,7 +36,7 @@ function reachableOf(file: string, policy: string): string[] {
 
 /** Names that a policy was not declared to come to would be missing from what a campaign should have seen. */
 test.each(policyNames)(
-  "every probe, detour and crash point that %s hits is declared as reachable",
+  "every instrumented code path that the policy %s reaches is one that coverage expects of it",
   async (policy) => {
     for (const file of ["worst-moment.yaml", "ttl-expiry.yaml", "replace-dead-node.yaml"]) {
       const job = jobOf(file, policy);
@@ -48,7 +48,7 @@ test.each(policyNames)(
   },
 );
 
-test("probes of other policies, or that the scenario cannot trigger, do not count as reachable", () => {
+test("coverage does not expect code paths that belong to another policy, or that the scenario cannot trigger", () => {
   const abd = reachableOf("partition-heal.yaml", "abd");
   expect(abd).toContain("probe/answers-differ");
   expect(abd).not.toContain("probe/hint-kept");

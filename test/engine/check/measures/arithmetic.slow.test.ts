@@ -203,7 +203,7 @@ describe("faults", () => {
     });
   });
 
-  test("faults beyond the budget are injected, and waive only guarantees that need the data", async () => {
+  test("crashing all three replicas halves availability, and the resulting violations are excused as beyond the fault budget", async () => {
     const faults = ["n1", "n2", "n3"].map((machine) => crash(machine, 3, 8));
     const plan = planWith("abd", { workload: even(10, { keys: 20 }), faults });
     await expectMeasures(plan, { availability: [0.5, 0.02] });
@@ -232,7 +232,7 @@ describe("lost writes", () => {
   test.each([
     ["are overwritten", {}],
     ["expire", { ttl: { lasts: "100ms" } }],
-  ])("are counted although values %s", async (_, others) => {
+  ])("in a crash are still counted when later values %s", async (_, others) => {
     // The only machine forgets the 20 writes before its crash, rejects 10, and keeps 70.
     const workload = even(10, { keys: 1, mix: { set: 1 }, ...others });
     await expectMeasures(planWith("abd", { cluster: ONE, workload, faults: [crash("n1", 2.95, 3.95)] }), {
@@ -482,7 +482,7 @@ describe("cost", () => {
     });
   });
 
-  test("failed operations add to the cost of successful ones", async () => {
+  test("messages per successful write double when every other write times out", async () => {
     // Every other write times out before its round trip of 10 ms.
     const plan = writes({});
     const operations = plan.operations.map((each, i) => (i % 2 === 0 ? { ...each, deadlineMs: 8 } : each));
@@ -618,7 +618,7 @@ describe("an origin database behind the cache", () => {
   test.each([
     ["cache-aside", 5],
     ["getOrLoad", 1],
-  ])("behind %s gets %i queries for five overlapping misses", async (reads, queries) => {
+  ])("gets from %s reads %i queries for five overlapping misses of one key", async (reads, queries) => {
     await expectMeasures(originPlan(10, { origin: { serviceTime: "450ms" }, application: { reads } }), {
       "hit-ratio": 0.95,
       "origin-load": queries / 9.9,

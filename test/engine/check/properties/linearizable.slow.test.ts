@@ -51,7 +51,7 @@ describe("without TTLs, the linearizability checker agrees with brute force", ()
   });
 });
 
-describe("with TTLs, the linearizability checker has no false alarm and at most one miss", () => {
+describe("with TTLs, the linearizability checker rejects no valid history and overlooks at most one violation", () => {
   const options = { hasTtl: true, operationsMax: 8 };
   test.each([
     { name: "random operations", histories: garbage(options), wrongMin: 500 },

@@ -188,7 +188,7 @@ test("a broadcast's final reads must contain every acknowledged or seen message,
   });
 });
 
-test("a queue is a violation exactly if no outcome of its indeterminate operations explains the drain", async () => {
+test("a queue history is rejected exactly if its final contents cannot be explained, however the timed-out operations ended", async () => {
   const valueOf = ({ numbers: [value = 0] }: Operation): number => value % 3;
   await forAll(amount(100, 300), async (all) => {
     const enqueues = all.filter(({ isRead }) => !isRead);

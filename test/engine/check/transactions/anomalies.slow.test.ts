@@ -138,13 +138,16 @@ test("every isolation level gets a verdict for a history with 1,100 appends that
   expect(levels.find(({ name }) => name === "serializable")?.verdict).toBe("valid");
 });
 
-test.runIf(isFull)("800 unread writes of one register still get definite verdicts", async () => {
-  const lines = Array.from({ length: 800 }, (_, index) => `a w x ${index}`);
-  const { levels } = await judge(["b r y 1", ...lines, "c w y 1"]);
-  const verdictOf = (name: string) => levels.find((level) => level.name === name)?.verdict;
-  expect(verdictOf("strong-session-serializable")).toBe("valid");
-  expect(verdictOf("strict-serializable")).toBe("invalid");
-});
+test.runIf(isFull)(
+  "a history with 800 writes that nobody reads gets valid or invalid verdicts, not unknown",
+  async () => {
+    const lines = Array.from({ length: 800 }, (_, index) => `a w x ${index}`);
+    const { levels } = await judge(["b r y 1", ...lines, "c w y 1"]);
+    const verdictOf = (name: string) => levels.find((level) => level.name === name)?.verdict;
+    expect(verdictOf("strong-session-serializable")).toBe("valid");
+    expect(verdictOf("strict-serializable")).toBe("invalid");
+  },
+);
 
 test("a correct history of many constantly busy clients is accepted as valid", async () => {
   let seed = 1;

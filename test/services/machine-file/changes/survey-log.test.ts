@@ -57,7 +57,7 @@ test.each<[string, Extra, boolean]>([
   },
 );
 
-test("only the changed operation's requests are resent, and an unsurveyed operation counts as changed", async () => {
+test("after an edit, only the edited route is probed again, and a route that was never probed counts as changed", async () => {
   const { isSame, sent } = await after(undefined, "POST /tags");
   expect([isSame, sent.has(SETUP), sent.has("POST /tags"), sent.has("POST /notes")]).toEqual([
     true,
