@@ -48,7 +48,7 @@ describe("the revision created by touching a loaded value", () => {
     revision: plainRevision(whole as Revision),
   });
 
-  test("keeps its sort order and round-trips in the form that older releases understand", () => {
+  test("keeps its sort order when converted to the older releases' format, and converts back without loss", () => {
     const write = { counter: 1, node: "n1", incarnation: 1 };
     fc.assert(
       fc.property(revision, revision, (one, other) => {

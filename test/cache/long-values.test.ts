@@ -83,7 +83,7 @@ describe("delta encoding of long values between nodes", () => {
     },
   );
 
-  test("a node that does not announce support for value references gets whole values", async () => {
+  test("a node from a release without delta encoding is sent whole values", async () => {
     const hasReference = (message: Message): boolean => JSON.stringify(message).includes('"reference"');
     // An earlier release sends no notices, so nobody sends it ids, and it has none to send back.
     const isNotice = (message: Message): boolean => message.type === "policy-reply" && message.request === 0;

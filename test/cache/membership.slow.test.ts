@@ -85,7 +85,7 @@ afterEach(async () => {
 });
 
 describe("a change of members", () => {
-  test("moves the records of a new member's keys to it, in two epochs", async () => {
+  test("gives a new member the records of its keys, passing through one transitional configuration", async () => {
     await fill();
     const configuration = await settled(node("n1").changeMembers({ add: ["n4"] }));
     expect(configuration).toMatchObject({ epoch: 3, previous: null });

@@ -240,7 +240,7 @@ describe("in-memory nodes that restart under new names", () => {
   });
 
   test.each(["new", "n"])(
-    "form a new cluster when the last member has restarted too, as %s1",
+    "form a new working cluster once the last old member has also restarted, under the name %s1",
     async (prefix) => {
       await runInMemory();
       kill([2, 3]);

@@ -122,7 +122,7 @@ describe("writes under the paxos policy", () => {
   });
 });
 
-test("a failed proposal that could still win is superseded before the client gets a no-op result", async () => {
+test('paxos rewrites the old value at a higher ballot before reporting "no change", so its failed proposal cannot win later', async () => {
   const held = recordOf(ballot(1, "n2"));
   const accepted: CacheRecord[] = [];
   let prepared = 1;
@@ -296,7 +296,7 @@ describe("a paxos acceptor's promise table", () => {
     expect(promises.obstacle("k", ballot(9))).toBe(9);
   });
 
-  test("reserves the next ballot for the last writer, and allows higher ballots from any node", () => {
+  test("accepts the very next ballot only from the last writer, and any higher ballot from any node", () => {
     const { promises, hold } = start();
     hold(recordOf(ballot(5, "n2")));
     expect(promises.obstacle("k", ballot(6, "n2"))).toBeNull();

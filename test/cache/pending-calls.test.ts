@@ -48,7 +48,7 @@ test("PendingCalls stays bounded in size while one old call remains pending", ()
   expect(calls.all()).toHaveLength(1);
 });
 
-test("PendingCalls.set replaces a call that was displaced by a slot collision", () => {
+test("PendingCalls.set replaces the call with the same number, even if another number hashes to its slot", () => {
   const calls = createPendingCalls<string>(16);
   calls.set(1, "first");
   calls.set(17, "other");

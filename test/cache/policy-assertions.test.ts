@@ -81,7 +81,7 @@ test("async-primary stops a node that takes over a key of which it is not a repl
 });
 
 test.each([abd, chain, paxos, asyncPrimary])(
-  "$name stops no node when replicas hold the highest counter that a peer can send",
+  "under $name, writing a key whose version counter is at its maximum trips no node's internal assertion",
   async (policy) => {
     const { n1, kits } = start(policy);
     const version = { counter: Number.MAX_SAFE_INTEGER, node: "n2", incarnation: 1 };

@@ -91,7 +91,7 @@ test("a policy's timers fire in order and are cancelled when the node stops", as
   expect(clock.getPendingTimerCount()).toBe(0);
 });
 
-test("saved state and a kept batch survive restarts, and a peer can copy the batch", async () => {
+test("what a policy stores with durable.save and keepAll survives restarts, and a peer can copy the records", async () => {
   const disk = new FakeDisk();
   const first = await pair(disk);
   const done = vi.fn<(end: unknown) => void>();

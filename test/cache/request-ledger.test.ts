@@ -66,7 +66,7 @@ describe("the request deduplication ledger", () => {
     expect(ledger.look("n1", 2, first)).toBe("fresh");
   });
 
-  test("keeps no outcome for a request that its sender had already closed", () => {
+  test("does not store the result of a request that its sender no longer waits for", () => {
     const ledger = createRequestLedger<object>();
     ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 });
     ledger.look("n1", 1, { number: 2, oldestOpen: 2, attempt: 1 });

@@ -4,7 +4,7 @@ import type { PolicyKit } from "../../src/replication/policy-kit.ts";
 import { counterAt } from "../../src/policies/primary/epochs.ts";
 import { createWriteStream } from "../../src/policies/primary/stream.ts";
 
-test("a primary keeps resending a write when told to drop an earlier epoch, but not its own epoch", async () => {
+test("a primary stops resending a write when writes up to its own epoch are dropped, but not for an earlier epoch", async () => {
   const clock = createControlledClock(0);
   const sent: string[] = [];
   const kit = {

@@ -16,7 +16,7 @@ test.each<[JobFlags, string[], string[] | undefined, boolean]>([
   [{ tag: ["fuzz"] }, [], undefined, true],
   [{}, ["edges"], undefined, true],
 ])(
-  'with flags %j, arguments %j and resumed scenarios %j, the scenario "edges" is selected: %s',
+  'with flags %j, arguments %j and resumed scenarios %j, whether the fuzzing scenario "edges" runs is %s',
   async (flags, words, scenarios, runs) => {
     const { jobs } = await prepareCampaign(context, { ...flags, policy: ["abd"] }, words, { scenarios });
     expect(jobs.some(({ scenario }) => scenario.name === "edges")).toBe(runs);
@@ -42,7 +42,7 @@ test.each([false, true])("reports list only the checks that ran, with --monitors
 });
 
 test.each([{ monitors: "all" as const }, { invariant: "no-needless-waits" }])(
-  "a replay with %j checks an internal invariant",
+  "a replay with the flags %j also checks no-needless-waits",
   async (flags) => {
     const { plan } = await loadReplayable("calm", { policy: "abd", seed: 1, ...flags }, context.process);
     expect(plan.invariants).toContain("no-needless-waits");

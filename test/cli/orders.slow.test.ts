@@ -114,7 +114,7 @@ test.each([
   ["a busy machine", "machine.keepBusy(50)", 0, /^read +\d+ {2}part$/m],
   ["real time", "Date.now()", 1, /read: a run could not be finished: Date.now was used/],
 ])(
-  "orders gives the right verdict and exit code for a system that depends on %s",
+  "cache-sim orders reports a violation, an error or partial coverage for a system that depends on %s",
   async (_what, before, code, said) => {
     const ended = await cli([
       "orders",

@@ -44,7 +44,7 @@ test("verify retries the plans that failed in the campaign", async () => {
   ]);
 });
 
-test("verify does not trust the seeds of a scenario whose settings were edited", async () => {
+test("verify exits with 3 instead of reporting a fix if the scenario's faults were edited since the failure", async () => {
   const { plant, step, edit } = await failingProject();
   plant("none");
   edit("path.yaml", { story: "Only the words have changed." });

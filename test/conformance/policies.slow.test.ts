@@ -158,7 +158,7 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(0);
   });
 
-  test("paxos: 4N for a first write, 2N for the next write or a get; N - 1 replaces N on a replica", async () => {
+  test("paxos sends 4N messages for a first write and 2N for a later write or get, with N - 1 for N if called on a replica", async () => {
     const { caches, count } = await calmCluster(byName("paxos"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(12);
     expect(await count(async () => caches.get(other)?.set("k", 2))).toBe(6);

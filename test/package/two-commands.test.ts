@@ -14,7 +14,7 @@ test.each([
   ["--json calm", "--seeds 1..2"],
   ["--fail-fast calm --seed=3", ""],
   ["--time-budget 1s --tag network", "--seeds 1..2"],
-])("npm start -- %s adds %s", (given, added) => {
+])('npm start -- %s runs a campaign with the added default flags "%s"', (given, added) => {
   const words = (text: string): string[] => text.split(" ").filter(Boolean);
   expect(firstLook(words(given), run.flags)).toEqual(["run", ...words(added), ...words(given)]);
 });

@@ -75,7 +75,7 @@ describe("a run's evidence counts", () => {
     [0, ["c1 set a 0..1 ttl=5"]],
     [0, ["c1 set a 0..1", "c1 delete 2..3?"]],
     [0, ["c1 set a 0..1 key=other"]],
-  ])("have %i unexplained misses if a miss follows %j", (count, lines) => {
+  ])("count %i cache misses as unexplained when a miss follows the operations %j", (count, lines) => {
     expect(countHits(record(history(...lines, "c2 get - 10..11"))).unexplainedMisses).toBe(count);
   });
 
@@ -177,7 +177,7 @@ describe("a fault triggered by a message that only abd sends", () => {
     ],
   };
 
-  test("makes simTest fail paxos as untested", async () => {
+  test('makes simTest fail under paxos with "No planned fault happened", and pass under abd', async () => {
     const check = (policy: string) =>
       checkScenario(registry, "unused", scenario, { policy, seeds: 1, failingPlans: "never" });
     expect(await check("paxos")).toContain("No planned fault happened");
@@ -196,7 +196,7 @@ describe("a fault triggered by a message that only abd sends", () => {
     expect((await faultsUnder("abd")).triggered!["pause"]).toBeGreaterThan(0);
   });
 
-  test("makes a script fail paxos as untested", async () => {
+  test('makes a script under paxos fail with "No planned fault happened"', async () => {
     await expect(
       simulate({ scenario, policy: "paxos", seeds: 1 }, (sim) => sim.node("n1").set("k", "a")),
     ).rejects.toThrow("No planned fault happened");

@@ -632,7 +632,7 @@ test("pipelines that are blocked by a flush still fail at their deadline", async
   );
 });
 
-test("a retried batch does not read a value that was written in response to its own write", async () => {
+test("a retried pipeline returns its original read results, not a value written after its own write took effect", async () => {
   const { connect, faults } = await start();
   const [client, other] = [await connect(2), await connect(1)];
   faults.delays = ({ kind }) => (kind === "results" ? [] : [0]);

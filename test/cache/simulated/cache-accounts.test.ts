@@ -93,7 +93,7 @@ test("the simulator flags a node that counts a checksum error although the netwo
   expect(isRight({ links: [{ from: "n1", to: "n2", corrupt: 0.01 }] })).toBe(true);
 });
 
-test("hasTakenOverIn is true after a restart or a planned membership change, and false otherwise", () => {
+test("a node counts as having fetched data from peers only after a restart or a completed, planned membership change", () => {
   const inEpoch = (epoch: number): Cache =>
     ({ getStateSnapshot: () => ({ membership: { configuration: { epoch } } }) }) as unknown as Cache;
   const steady = cachePlan({ clients: [{ id: "c1", machine: "n1" }] });

@@ -24,7 +24,7 @@ describe("a plan with limits.stubsMax has nodes that evict", () => {
     expect(outcome.violations).toEqual([]);
   });
 
-  test("without stubsMax, a full node rejects the write instead", async () => {
+  test("but a plan without it has a full node reject the write", async () => {
     const { outcome } = await replayCache({ ...plan, thresholds: { recordsMax: 2 } });
     expect(endings(outcome)).toMatchObject({ "set c": "fail", "get a": "a" });
   });

@@ -113,7 +113,7 @@ test("the simulator does not believe that a node is restarting just because it r
   expect(nodes.map((node) => node.isStartingOver?.())).toEqual([false, false, false]);
 });
 
-test("a node that never reports its recovery uses up the fault budget for only a minute", () => {
+test("a crashed node that never reports recovery counts as having lost its data at 5 s, but no longer at 70 s", () => {
   function isExceededByCrashAt(secondMs: number): boolean {
     const faults: Plan["faults"] = [
       { kind: "crash", machine: "n1", startMs: 100, endMs: 200 },

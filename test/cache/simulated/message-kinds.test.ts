@@ -92,11 +92,14 @@ test.each([
   ["self", ["n1"]],
   ["receiver", ["n2"]],
   ["replicas", []],
-])("without journals, an aimed crash on %s restarts %j", async (on, expected) => {
-  expect((await greet(aimed(`effect: crash, target: node sends hello, on: ${on}`))).restarted).toEqual(
-    expected,
-  );
-});
+])(
+  "without write-ahead logs, a message-triggered crash with on: %s restarts the machines %j",
+  async (on, expected) => {
+    expect((await greet(aimed(`effect: crash, target: node sends hello, on: ${on}`))).restarted).toEqual(
+      expected,
+    );
+  },
+);
 
 test.each([
   ["hello", ["n1"]],

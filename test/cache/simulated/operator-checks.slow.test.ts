@@ -87,7 +87,7 @@ describe("the invariant honest-readiness", () => {
     },
   );
 
-  test("accepts a ready node whose clients only read a key of the one absent machine", async () => {
+  test("lets a node report ready when its reads fail only because their one key depends on a crashed machine", async () => {
     const given = regression("ready-without-a-majority");
     const plan: Plan = {
       ...given,

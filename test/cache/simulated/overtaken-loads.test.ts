@@ -12,11 +12,11 @@ async function problemsOf(change: (cache: Cache) => Partial<Cache>): Promise<str
   return violations.map(({ summary }) => summary);
 }
 
-test("with near copies, a load may be found for staleMsMax after another node has cleared its namespace", async () => {
+test("the simulator accepts a near-cache hit up to staleMsMax after another node has cleared the namespace", async () => {
   expect(await problemsOf(() => ({}))).toEqual([]);
 });
 
-test("with near copies, a loaded value that permanently survives a clear is a violation", async () => {
+test("with near-cache copies, a loaded value that is still served long after its namespace was cleared is a violation", async () => {
   const problems = await problemsOf(inNamespaces(() => ({ clear: async () => {} })));
   expect(problems).toContainEqual(expect.stringContaining("a caller got the value from before clear"));
 });

@@ -30,7 +30,7 @@ async function violationsWith(recordsMax: number): Promise<string[]> {
   return violations.map(({ summary }) => summary);
 }
 
-test("the bounds invariant rounds up the reserve of an odd limit, and reports one record beyond it", async () => {
+test("the bounds invariant allows a node 1.5 times its record limit, rounded up, and reports one record more", async () => {
   expect(await violationsWith(3)).toEqual([]);
   expect((await violationsWith(4))[0]).toMatch(/had 6 records at .*; its bound is 5$/);
 });

@@ -107,7 +107,7 @@ describe("the invariant atomic-transactions", () => {
     expect(judged(atomicTransactions, history, changes)).toBe(verdict);
   });
 
-  test("allows an evicted list to restart, but still fails a torn transaction", () => {
+  test("allows a key to lose its earlier appends through eviction, but reports a half-applied transaction", () => {
     const evicting = { policy: "multi-paxos", thresholds: { recordsMax: 4, stubsMax: 4 } };
     const second = call("transaction", 30, { ...appends, value: "u" }, []);
     const verdict = (...reads: Operation[]) =>

@@ -60,7 +60,7 @@ async function startRefusing(policy: string): Promise<Cache> {
 }
 
 test.each(["multi-paxos", "paxos", "abd", "quorum", "quorum(read=1,write=1)", "async-primary"])(
-  "under %s without eviction, expired and deleted keys do not fill two nodes, and the third loses no live key",
+  "under %s without eviction, two nodes keep freeing dead keys while the third is cut off, and it rejoins with every live key",
   async (policy) => {
     const first = await startRefusing(policy);
     cluster.network.cut(["n1", "n2"], ["n3"]);
@@ -86,11 +86,14 @@ test.each(["multi-paxos", "paxos", "abd", "quorum", "quorum(read=1,write=1)", "a
 test.each([
   { when: "while live keys fill the cache", deleted: [], downMs: 3000 },
   { when: "during a quick restart", deleted: ["old"], downMs: 800 },
-])("without eviction, an absent node is not fenced $when", async ({ deleted, downMs }) => {
-  const first = await startRefusing("paxos");
-  for (let key = 1; key <= 14; key++) await cluster.await(first.set(`k${key}`, key));
-  cluster.crash("n3");
-  for (const key of deleted) await cluster.await(first.delete(key));
-  await cluster.pass(downMs);
-  expect(first.members().epoch).toBe(1);
-});
+])(
+  "without eviction, a node that is down is not expelled from the cluster $when",
+  async ({ deleted, downMs }) => {
+    const first = await startRefusing("paxos");
+    for (let key = 1; key <= 14; key++) await cluster.await(first.set(`k${key}`, key));
+    cluster.crash("n3");
+    for (const key of deleted) await cluster.await(first.delete(key));
+    await cluster.pass(downMs);
+    expect(first.members().epoch).toBe(1);
+  },
+);

@@ -240,7 +240,7 @@ describe("readLog", () => {
     ).toBe(70_000);
   });
 
-  test("returns the promised and forgotten counters separately", async () => {
+  test("keeps the highest promised counter distinct from the highest counter of a dropped record", async () => {
     const own = { node: "n1", incarnation: 3 };
     for (const known of [[], [own], [own, { node: "n2", incarnation: 2 }]]) {
       const written = incarnationState({ membership, known, forgotten: 3, promised: 7 });

@@ -34,7 +34,7 @@ test("a violation that names no operation is explained by events that include ev
   expect(pastOf(null, [])).toEqual([0, 1, 2, 3, 4, 5, 7, 8]);
 });
 
-test("the causal past of a violation with an operation or key includes only its lost messages", () => {
+test("a violation that names an operation or key is explained with only the lost messages that concern it", () => {
   expect(pastOf(null, ["c1#1"])).toEqual([1, 2, 3, 6]);
   expect(pastOf("k", [])).toEqual([1, 2, 3, 6]);
 });

@@ -107,7 +107,7 @@ test("briefData shows a list of large objects as its length", () => {
   expect(briefData({ log, view: 2 })).toBe("{log=[8 items] view=2}");
 });
 
-test("copyOf() replaces the store as the source of a key's copy", async () => {
+test("a replay shows a node's copy of a key from the policy's copyOf() if it has one, not from the store", async () => {
   const { states } = await replay(plan, repeatedDelete({ copyOf: (key) => ({ key, slot: 7 }) }));
   expect(states.after("n1", 10)?.copyOf?.("k")).toBe("{key=k slot=7}");
 });

@@ -10,7 +10,7 @@ test("orderByCoverage ranks an item that adds new coverage above a larger one th
   expect(order).toEqual(["first", "new", "duplicate"]);
 });
 
-test("orderByCoverage counts each feature once, relative to the item's cost", () => {
+test("orderByCoverage ranks items by distinct features per unit of cost", () => {
   const order = orderByCoverage([
     { name: "expensive", features: ["get", "crash", "crash", "crash"], cost: 3 },
     { name: "cheap", features: ["set"], cost: 1 },

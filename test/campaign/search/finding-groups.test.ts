@@ -223,7 +223,7 @@ describe("findings of race and fault trials", () => {
     },
   );
 
-  test("an older baseline matches a route's second race only by that race's former fingerprint", () => {
+  test("a baseline in the old format knows a race only if it lists that race's old fingerprint, not just its route", () => {
     const second = race("lost-update: a.n", "POST /a: a n");
     expect(isKnownIn(baseline("POST /a: a n"), second)).toBe(true);
     expect(isKnownIn(baseline("POST /a ok"), second)).toBe(false);

@@ -92,9 +92,12 @@ test.each([
   ["a new fingerprint once", row(20, [lost(9), lost(1, stale)]), row(20, [lost(10)]), "known"],
   ["a new fingerprint often", row(20, [lost(5), lost(5, stale)]), row(20, [lost(10)]), "known,absent"],
   ["a new fingerprint in the only seed", row(1, [lost(1, stale)]), row(1, [lost(1)]), "absent"],
-])("judgeFailures gives the expected verdict against the baseline for %s", (_, now, before, verdict) => {
-  expect(verdicts([now], [before])).toBe(verdict);
-});
+])(
+  "judgeFailures calls a failure known, worse or new by comparing its rate with the baseline's: %s",
+  (_, now, before, verdict) => {
+    expect(verdicts([now], [before])).toBe(verdict);
+  },
+);
 
 test("13 failing seeds against the base's 6 count as a regression if they include those 6, but not if all are different", () => {
   const failing = (first: number, length: number): DocumentRow[] => [
@@ -149,7 +152,7 @@ test("a failure is undecided if the base build had no time for a single run of i
   expect(results.map((parts) => summaryVerdict([now], [], parts))).toEqual([UNDECIDED, FAILED]);
 });
 
-test("a seed that fails only with the change leaves the verdict undecided until it is examined", () => {
+test("a seed that fails only with the code change leaves the verdict undecided until it is shown to be a new bug or not", () => {
   const failing = (seeds: number[]): DocumentRow => row(20, [lost(seeds.length, { seeds })]);
   const [now, before] = [failing([1, 2, 3]), failing([1, 2, 4])];
   const examined = (seed: number, proof: string | null): Partial<ExtraRuns> => ({
@@ -170,13 +173,13 @@ test("a known failure in 84 of 120 runs needs more runs to rule out a second bug
   expect([needsRuns(120, 10), needsRuns(120, 84), needsRuns(400, 400)]).toEqual([[false], [true], [false]]);
 });
 
-test("16 runs that the change affects are too few for a verdict, even if fewer of them fail", () => {
+test("a comparison with the base build asks for more runs after only 16 changed runs, even if fewer of them fail", () => {
   expect(judgeFailures(report(altered(16, 2)), report(row(16, [lost(3)])), noExtraRuns())).toMatchObject([
     { needsRuns: true },
   ]);
 });
 
-test("small rises in failures across many scenarios add up to the verdict worse", () => {
+test("a rise from 1 to 3 failures in each of 20 scenarios counts as a regression", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));
   expect([verdicts(rows(3), rows(1)), verdicts(rows(3), rows(3))]).toEqual(["worse", "known"]);
@@ -197,9 +200,12 @@ test.each([
   [[32, 64], 46, 31],
   [[], 0.5, 1],
   [[1], 0.5, 0],
-])("after rounds of %j seeds, with time for %d, the next round has %d", (earlier, affordable, size) => {
-  expect(nextRoundSize(earlier, affordable)).toBe(size);
-});
+])(
+  "extra comparison runs double each round within the time left: after %j seeds, with time for %d, come %d",
+  (earlier, affordable, size) => {
+    expect(nextRoundSize(earlier, affordable)).toBe(size);
+  },
+);
 
 test("a known failure gets no more seeds once another failure is clearly new", () => {
   const unsettled = (count: number): string[] => {
@@ -212,7 +218,7 @@ test("a known failure gets no more seeds once another failure is clearly new", (
   expect([unsettled(1), unsettled(20)]).toEqual([["outage", "quiet"], []]);
 });
 
-test("a failure that the base build shows only in a replayed seed is known if rare, worse if frequent", () => {
+test("a failure that the base build shows only when its seed is replayed is known at 1 of 200 runs, and a regression at 30", () => {
   const experiment = { ...noExtraRuns(), repeated: [row(200, [])], replayed: [row(1, [lost(1)])] };
   const judged = [1, 30].flatMap((count) => judgeFailures(report(row(200, [lost(count)])), null, experiment));
   expect(judged.map(({ verdict }) => verdict)).toEqual(["known", "worse"]);

@@ -76,7 +76,7 @@ test("every job gets one run before any job gets a second", () => {
   expect(times).toEqual(Array.from({ length: 20 }, () => 300));
 });
 
-test("a job whose runs show new behaviour again gets time again", () => {
+test("a job that starts finding new coverage after 1,000 seeds gets more time than one that finds none", () => {
   const late: Toy = { msPerSeed: 20, shown: (seeds) => 50 + Math.max(0, seeds - 1000) / 50 };
   const [wasted = 0, used = 0] = shareOut([finished, late], 1_200_000);
   expect(used).toBeGreaterThan(4 * wasted);

@@ -131,7 +131,7 @@ describe("shrinking stops", () => {
     expect(shrinking.plan.cluster.machines).toHaveLength(1);
   });
 
-  test("before a smaller plan would void the violated guarantee", async () => {
+  test("at eight operations if the policy waives the violated guarantee for smaller plans", async () => {
     const system: System = {
       ...toySystem,
       policies: [{ name: "promising", summary: "", promises: [], promisesUntil: { idle: ["few-sets"] } }],

@@ -46,7 +46,7 @@ describe("linearizability of a register with unique values", () => {
     });
   });
 
-  test("reports a single time for an instantaneous write", () => {
+  test("describes a write that took no time with one timestamp instead of an interval", () => {
     const [violation] = violationsOf(linearizable, "c1 set a 0..1", "c1 set b 6..6", "c2 get a 7..8");
     expect(violation?.notes[1]).toBe('At 6.000 ms, set c1#2 wrote "b".');
   });
@@ -263,7 +263,7 @@ describe("expiry", () => {
     expect(check("c1 set a 0..1 ttl=5", "c1 set b 2..3", "c2 get - 10..11")).toEqual(["c1#2", "c2#1"]);
   });
 
-  test("of a value that may have come last explains the miss", () => {
+  test("of either of two concurrent writes explains a later miss", () => {
     expect(check("c1 set a 0..3 ttl=5", "c3 set b 2..4", "c2 get - 10..11")).toEqual([]);
   });
 
@@ -278,7 +278,7 @@ describe("expiry", () => {
     expect(check(...lines.filter((line) => !line.includes("set b")))).toEqual([]);
   });
 
-  test("of concurrent values can hide a violation (known limitation)", () => {
+  test("of concurrent writes can make the checker overlook a wrong miss (known limitation)", () => {
     // See register-misses.ts. The second miss needs b last, but then the first one is wrong.
     const lines = [
       "c1 set a 5..7 ttl=4",

@@ -72,7 +72,7 @@ describe("the no-needless-waits invariant", () => {
       { network: { latency: { kind: "uniform", min: 1, max: 2 }, loss: 0, duplicate: 0, reorder: 0 } },
     ],
     ["takes detours", ["c1 get a 20..50"], {}, { detours: { "send-twice": 1 } }],
-  ] as const)("reports nothing if the cluster %s", (_, lines, parts, plan) => {
+  ] as const)("does not report a slow read if the cluster %s", (_, lines, parts, plan) => {
     expect(late(lines, parts as RecordParts, plan as Partial<Plan>)).toEqual([]);
   });
 });

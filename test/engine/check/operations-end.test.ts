@@ -53,7 +53,7 @@ describe("operations-end, before the settling time", () => {
     expect(late("200..")).toBe(1);
   });
 
-  test("lets an abandoned operation block the key's queue until its machine responds", () => {
+  test("excuses an operation that waited behind a timed-out one on the same key, until that one really finished", () => {
     const recovery = { queuesByKey: true, hasOneDeadline: true };
     function late(first: string, second: string, answeredMs?: number): number {
       const run = record(

@@ -120,7 +120,7 @@ describe("causes (the identities that random choices are keyed by)", () => {
     expect(places.map((place) => operation.nextOrdinal(place))).toEqual([0, 1, 0, 2, 1, 0, 3]);
   });
 
-  test("an operation's timers keep its cause, and each background timer gets a new one", () => {
+  test("stay the same across an operation's timers, but differ for each background timer", () => {
     const operation = operationCause("c1#1");
     expect(operation.afterTimer(1)).toBe(operation);
     const boot = backgroundCause("n1@1/boot");

@@ -88,7 +88,7 @@ test.each([
     "partition, period: 1s, when: { sends: store }",
     "when: a partition that comes and goes cannot wait for a step: take the period out, or `when`",
   ],
-])("a scenario with the fault %s is rejected", (fault, problem) => {
+])("a fault with an invalid `when` trigger is rejected with its line: %s", (fault, problem) => {
   const loaded = loadScenario(`${HEAD}  - { kind: ${fault} }\n`, "s.yaml", known);
   const problems = loaded.ok ? [] : loaded.problems.map(renderProblem);
   expect(problems).toHaveLength(1);

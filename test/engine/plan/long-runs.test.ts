@@ -145,7 +145,7 @@ test("when a plan checks only a sample of keys, wrong reads are reported only fo
   expect(invariantByName("no-thin-air")?.check({ ...record, history })).toMatchObject([{ key: "k2" }]);
 });
 
-test("the audit ledger finds a second end thousands of operations later", () => {
+test("the audit log check finds an operation that is logged as ended twice, even 5,000 operations apart", () => {
   const ledger = createAuditLedger();
   const note = (number: number, edge: "start" | "end"): void =>
     ledger.note({ atUs: 0, machine: "n1", incarnation: 1, type: edge, operation: `n1.${number}`, edge });

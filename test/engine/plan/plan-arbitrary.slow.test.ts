@@ -129,7 +129,7 @@ describe("cuts (the ranges that shrinking tries to remove)", () => {
     expect(seen).toEqual(["", "12", "34", "123", "124", "134", "234"]);
   });
 
-  test("resume before the last successful removal, then continue with smaller sizes", () => {
+  test("continue from the last successful removal, and then try smaller ranges", () => {
     // Of 1 to 4, the half 3 4 was left out: 1 2 is left.
     const seen = [...cuts(2, { size: 2, end: 4 })].map((cut) => without([1, 2], cut).join(""));
     expect(seen).toEqual(["", "1", "2"]);

@@ -27,7 +27,7 @@ test.each([
   ["origin: {}\nworkload: { mix: { getOrLoad: 1 } }", /reads: getOrLoad/],
   ["origin: {}\nworkload: { ttl: { lasts: 1s } }", /use application.ttl/],
   ["origin: {}\nmeasure: false", /always a measurement/],
-])("the scenario %j is rejected", (text, message) => {
+])("invalid origin or application settings are rejected with the reason: %j", (text, message) => {
   expect(() => load(text)).toThrow(message);
 });
 

@@ -82,7 +82,7 @@ test("randomly generated small clusters use only replication factors that the po
   expect(copies("quorum(read=2,write=2)")).toEqual([2, 3]);
 });
 
-test("some small worlds have no faults, one membership change, monotonic clocks or rapid clients", () => {
+test("randomly generated small clusters vary in fault count, membership changes, TTL mode and client speed", () => {
   const plans = plansOf({
     cluster: { machines: 4, spares: 2 },
     workload: { clients: 2, operations: 20 },

@@ -49,7 +49,7 @@ test("when swarm testing lowers a fault kind's intensity, its loss rate comes fr
   }
 });
 
-test("a fault kind at full swarm strength is drawn as it would be on its own", () => {
+test("a fault kind that swarm testing leaves at full intensity gives the same faults as without swarm testing", () => {
   const alone = plans({ faults: faults.slice(2, 3), swarm: false }, 100);
   const among = plans({ faults }, 100);
   let compared = 0;

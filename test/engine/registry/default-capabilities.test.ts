@@ -19,7 +19,7 @@ test("a run of a user's system with relative TTLs records a positive tolerance f
   expect(record.expiryAllowanceUs).toBeGreaterThan(0);
 });
 
-test("a user's system with an application starts with warm keys", () => {
+test("with application.warm, a plan for a user's system lists every key as cached from the start", () => {
   const workload = { keys: 2, mix: { get: 1 } };
   const plan = drawPlan(
     { ...scenario, origin: {}, application: { warm: true }, workload },

@@ -178,7 +178,7 @@ test("verify reports not-tested, not repaired, if the scenario cannot be loaded"
   });
 });
 
-test("some variations of a leader-term fault cut off the leader, or wait for more responses", () => {
+test("varying a planned leader change sometimes isolates the leader, or waits for more responses first", () => {
   const term: Fault = {
     kind: "term",
     startMs: 0,

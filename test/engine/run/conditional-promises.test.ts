@@ -16,7 +16,7 @@ describe("a conditional guarantee", () => {
     expect(endedPromises(card, new Set(["storm"]))("safe")).toBeUndefined();
   });
 
-  test("does not waive unconditional or unknown guarantees", () => {
+  test("is the only one waived by its condition, while unconditional and unknown guarantees still apply", () => {
     expect(endedPromises(card, new Set(["storm"]))("always")).toBeUndefined();
     expect(endedPromises(card, new Set(["storm"]))("other")).toBeUndefined();
     expect(endedPromises(undefined, new Set(["storm"]))("dry")).toBeUndefined();

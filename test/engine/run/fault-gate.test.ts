@@ -35,7 +35,7 @@ test("by default, a second machine may crash while the first is still down", asy
   expect((times[1] as number) - (times[0] as number)).toBeLessThan(500);
 });
 
-test("with forgettingMax 1, each crash waits until the previous machine has recovered", async () => {
+test("if only one machine may lose data at a time, each crash waits until the previous machine has recovered", async () => {
   const { times, violations } = await crashesOf(1);
   expect(times).toHaveLength(3);
   for (const [index, time] of times.slice(1).entries()) {

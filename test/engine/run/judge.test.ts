@@ -48,7 +48,7 @@ function verdictWith(excuses: RunRecord["excuses"]): readonly (string | undefine
 }
 
 describe("a violation in a run where a probe waived a guarantee", () => {
-  test("is a failure if it occurred before the probe fired", () => {
+  test("still fails the run if it occurred before the waiver", () => {
     expect(verdictWith([{ probe: "storm", atUs: 40 }])).toEqual([undefined]);
   });
 

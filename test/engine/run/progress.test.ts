@@ -99,7 +99,7 @@ describe("the liveness phase with only a quorum healed", () => {
   test.each([
     [11_000, 0],
     [14_100, 3],
-  ])("gives a system that is unavailable until %d ms %d violations", async (untilMs, count) => {
+  ])("for a system that is unavailable until %d ms reports %d violations", async (untilMs, count) => {
     const { violations } = await outcomeOf(
       planWith(),
       "all",
@@ -131,7 +131,7 @@ describe("a final read", () => {
   describe("with the rule confirmed-recovery", () => {
     const confirming = { ...plan, rules: ["confirmed-recovery" as const] };
 
-    test("must succeed twice in a row after a failure, and once otherwise", async () => {
+    test("a final read must succeed twice in a row if it has failed before, and otherwise once", async () => {
       const resultsIf = async (isOut: (nowMs: number) => boolean) =>
         (await outcomeOf(confirming, "all", failing(isOut))).record.history.map(({ result }) => result);
       expect(await resultsIf((nowMs) => nowMs < 5020)).toEqual(["fail", "fail", "ok", "ok"]);

@@ -118,7 +118,7 @@ describe("choices set by hand", () => {
     expect((await run(oneOperation(), options)).choices).toEqual({ appliedCount: 0, notApplied: [] });
   });
 
-  test("reach a custom chooser through its default chooser", async () => {
+  test("are returned by the default random source that is passed to a custom chooser", async () => {
     const asked: number[] = [];
     const chooser = (usual: Chooser): Chooser => ({
       quantile(site, cause, ordinal) {
@@ -200,7 +200,7 @@ describe("clients", () => {
     expect(record.history).toMatchObject([{ result: "indeterminate", error: "open", returnUs: Infinity }]);
   });
 
-  test("have operations that never started counted as unasked", async () => {
+  test('stuck on one operation have their later, never started operations counted as "unasked"', async () => {
     const never = systemThat(() => () => new Promise(() => {}));
     const [first] = oneOperation().operations;
     const operations = [10, 20, 30].map((atMs, place) => ({ ...first!, id: `c2#${place + 1}`, atMs }));

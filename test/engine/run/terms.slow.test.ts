@@ -181,13 +181,16 @@ test.each<[string, (kit: PolicyKit) => Partial<PolicyNode> | void, string[]]>([
     },
     ["Commits were never compared"],
   ],
-])("consensusWarnings gives the expected warnings for a policy that %s", async (_, extend, expected) => {
-  const policy: Policy = { ...abd, create: (kit) => Object.assign(abd.create(kit), extend(kit)) };
-  const { record } = await run(threeTerms("abd"), { system: createCacheSystem([policy]), invariants });
-  const features = consensusFeatures({ ...record, plan: { ...record.plan, policy: "./own.ts" } });
-  const names = new Set(features.map((feature) => feature.replace("consensus/", "")));
-  expect(consensusWarnings("own.ts", names)).toEqual(expected.map((text) => expect.stringContaining(text)));
-});
+])(
+  "consensusWarnings warns only if leaders or commits could not be checked: a policy that %s",
+  async (_, extend, expected) => {
+    const policy: Policy = { ...abd, create: (kit) => Object.assign(abd.create(kit), extend(kit)) };
+    const { record } = await run(threeTerms("abd"), { system: createCacheSystem([policy]), invariants });
+    const features = consensusFeatures({ ...record, plan: { ...record.plan, policy: "./own.ts" } });
+    const names = new Set(features.map((feature) => feature.replace("consensus/", "")));
+    expect(consensusWarnings("own.ts", names)).toEqual(expected.map((text) => expect.stringContaining(text)));
+  },
+);
 
 test("a read called in the same microsecond that its client's write returned must see that write", async () => {
   const policy: Policy = {

@@ -50,11 +50,14 @@ describe("the origin's queue of background traffic", () => {
     ["finish", 10_000],
     ["skip", 2000],
     ["cancel", 2000],
-  ] as const)("has the right backlog after an overload with abandoned: %s", (abandoned, backlog) => {
-    const queue = queueAt(2000, { abandoned });
-    for (let second = 1; second <= 10; second++) queue.advance(second * 1e6);
-    expect(queue.levels().queued / backlog).toBeCloseTo(1, 1);
-  });
+  ] as const)(
+    "stays short in an overload only if timed-out queries are dropped (abandoned: %s)",
+    (abandoned, backlog) => {
+      const queue = queueAt(2000, { abandoned });
+      for (let second = 1; second <= 10; second++) queue.advance(second * 1e6);
+      expect(queue.levels().queued / backlog).toBeCloseTo(1, 1);
+    },
+  );
 
   test("drains at the rate of its spare capacity after the origin hangs for 40 s", () => {
     const queue = queueAt(500);

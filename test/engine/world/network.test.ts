@@ -186,7 +186,7 @@ describe("when a slow machine recovers", () => {
     ]);
   });
 
-  test("longJourneys records a message's real travel time, not the projected one", async () => {
+  test("a delayed message is recorded with its actual arrival time, not the one projected during the fault", async () => {
     const registry = worldHarness(MACHINES);
     injure(registry, "slow-link", { from: "n1", to: "n2", startMs: 5, endMs: 205, factor: 1000 });
     registry.at(10, () => registry.send("n1", "n2", "a"));

@@ -40,7 +40,7 @@ describe("message taps for faults that wait for a message", () => {
   });
 });
 
-test("follow forwards a real program's notes and probes, and survives a crash point", () => {
+test("follow passes on a real process's log notes and coverage marks, and does not throw at a crash point", () => {
   const seen: string[] = [];
   const env = {
     journal: ({ type }) => seen.push(type),

@@ -154,11 +154,14 @@ describe("a study's conclusion", () => {
     ["read-p99 < 20ms", about(19, 3), "About 1,800 seeds would decide it."],
     // 0.99^n falls below 2.5% at n = 368.
     ["lost-writes < 1%", { value: 0, low: 0, high: 0.0362 }, "About 370 seeds would decide it."],
-  ])("gives the verdict on %s for %o, also from saved JSON", (bound, estimate, expected) => {
-    const report = reportOf(bound, () => estimate);
-    expect(sentences(report).join("\n")).toContain(expected);
-    expect(sentences(JSON.parse(JSON.stringify(report)))).toEqual(sentences(report));
-  });
+  ])(
+    "says whether the limit %s is met, missed or undecided for the estimate %o, also after saving as JSON",
+    (bound, estimate, expected) => {
+      const report = reportOf(bound, () => estimate);
+      expect(sentences(report).join("\n")).toContain(expected);
+      expect(sentences(JSON.parse(JSON.stringify(report)))).toEqual(sentences(report));
+    },
+  );
 
   test("names no cheapest policy if the interval of the cost difference includes zero", () => {
     const report = reportOf("read-p99 < 20ms", () => about(10, 1));

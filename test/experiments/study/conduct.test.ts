@@ -199,12 +199,15 @@ describe("conclusions agree with the paired differences in the table", () => {
   test.each([
     { gain: 5, better: "b" },
     { gain: -5, better: "a" },
-  ])("$better dominates only if the difference excludes zero", ({ gain, better }) => {
-    const dominances = (half: number) =>
-      dominancesOf(pairOf([around(10 + gain, 1), around(5, 1)], [around(gain, half), around(0, 1)]));
-    expect(dominances(4)).toMatchObject([{ better, by: ["goodput"] }]);
-    expect(dominances(6)).toEqual([]);
-  });
+  ])(
+    "policy $better is ranked as better only if the confidence interval of its advantage excludes zero",
+    ({ gain, better }) => {
+      const dominances = (half: number) =>
+        dominancesOf(pairOf([around(10 + gain, 1), around(5, 1)], [around(gain, half), around(0, 1)]));
+      expect(dominances(4)).toMatchObject([{ better, by: ["goodput"] }]);
+      expect(dominances(6)).toEqual([]);
+    },
+  );
 
   test("a policy that is significantly worse in one measure is not ranked as better overall, even if the intervals overlap", () => {
     expect(dominancesOf(tradeOff)).toEqual([]);

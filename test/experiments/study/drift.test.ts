@@ -23,7 +23,7 @@ test("findDrifts reports a cold start as a falling miss ratio", () => {
   ]);
 });
 
-test("findDrifts ignores a few extra misses", () => {
+test("findDrifts does not report a trend in the hit ratio for a few early misses", () => {
   expect(
     findDrifts(
       runWith((second) => (second < 5 ? 1 : 0)),

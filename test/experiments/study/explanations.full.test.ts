@@ -104,7 +104,7 @@ describe("claims of the studies on expiry", () => {
     ).toBeGreaterThan(100);
   });
 
-  test("the allowance for clock skew causes the extra misses of absolute expiry", async () => {
+  test("absolute TTLs hit less often than relative ones only because of the safety margin for clock skew", async () => {
     const hits = (mode: string) => experiment("ttl-modes", `${mode}, right-clocks`, "hit-ratio");
     const relative = await hits("relative")("abd");
     expect(await hits("absolute")("abd")).toBeLessThan(relative - 0.03);

@@ -88,6 +88,6 @@ test.each<[string, Partial<Race>, string | null]>([
     { isOnce: true, loads: [first, act("b", "two", 30, 100)] },
     "b called the loader 30 ms after a had done so",
   ],
-])("judgeRace gives the expected result when %s", (_, race, problem) => {
+])("the model fuzzer accepts or rejects a race of loads and writes correctly when %s", (_, race, problem) => {
   expect(judgeRace({ ...calm, ...race })).toBe(problem);
 });

@@ -4,7 +4,7 @@ import { outcomeOf, repeatedly } from "../../support/api-runs.ts";
 
 afterEach(() => void vi.restoreAllMocks());
 
-test("the edge operation passes on the correct cache, and reports a cache that drops writes", async () => {
+test('the fuzzing operation "edge" passes on the correct cache, and reports a cache that drops writes', async () => {
   const plan = repeatedly("edge", 8);
   const { record, violations } = await outcomeOf(plan, () => ({}));
   expect(violations).toEqual([]);

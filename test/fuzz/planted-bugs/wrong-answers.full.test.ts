@@ -261,7 +261,7 @@ const LIES: readonly (readonly [name: FuzzerName, lie: Lie, problem: string])[] 
   ],
 ];
 
-test("idle-nodes catches a cache whose timer keeps the process alive", async () => {
+test("the idle-nodes fuzzer catches a cache whose timer keeps the process alive", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     void setup?.clock?.sleep(ms(10_000));
     return openCache(setup);
@@ -269,7 +269,7 @@ test("idle-nodes catches a cache whose timer keeps the process alive", async () 
   expect(await firstProblem(NAMED_FUZZERS["idle-nodes"], DRAWS)).toContain("a timer kept the process alive");
 });
 
-test("counted-repairs catches a cache that reports no work in progress", async () => {
+test("the counted-repairs fuzzer catches a planted bug in which a node hides its in-flight operations", async () => {
   vi.spyOn(product, "openCache").mockImplementation((setup) => {
     const usual = setup?.policy as Policy;
     const create: Policy["create"] = (kit) =>

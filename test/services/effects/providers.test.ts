@@ -87,7 +87,7 @@ test("undo removes the most recent of two identical mails", () => {
   expect(mails.map(({ subject }) => subject)).toEqual(["a", "b"]);
 });
 
-test("undo marks both of two requests that differ only in their method as undone", () => {
+test("undoing a mock service's state marks both of two calls as undone, even if they differ only in HTTP method", () => {
   const { store, send } = standIn();
   const sent = [send(), send({ method: "PATCH" })];
   store.undo(store.take());

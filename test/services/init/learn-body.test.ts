@@ -84,7 +84,7 @@ test("a nested body is learned when the service validates a copy of the inner ob
   expect(shape).toEqual({ user: { nick: "string" } });
 });
 
-test("the body is found inside a validated wrapper by its value, not by its field name", async () => {
+test("init learns the body's schema when the service validates it inside a wrapper object, under any field name", async () => {
   const schema = z.object({ body: z.object({}), sent: z.object({ pages: z.int().max(9) }) });
   const { shape } = await learn((sent) => refuses(schema, { body: {}, sent }));
   expect(shape).toEqual({ pages: "integer(..9)" });

@@ -77,7 +77,7 @@ test("with onlyFirstPairs, preparing a race search yields just the first request
   expect([first.isFirstStage, whole.isFirstStage]).toEqual([true, undefined]);
 });
 
-test("on a tight time budget, the first stage races only the surveyed routes and lists the others", async () => {
+test("with little time, the race search tests only the routes that it has probed, and lists the others as left out", async () => {
   const { sentCount, pairs } = await racesOf({ onlyFirstPairs: true });
   const ample = await racesOf({ onlyFirstPairs: true, writesMax: 20 * sentCount });
   expect([ample.isFirstStage, ample.isCut, ample.pairs]).toEqual([true, undefined, pairs]);

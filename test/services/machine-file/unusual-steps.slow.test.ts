@@ -77,7 +77,7 @@ async function runWith(fault: Partial<AimedFault>, changes: Partial<Plan> = {}) 
   return (await run(plan, optionsFor(registry, plan))).record;
 }
 
-test("a step counts as unusual after a silence, but not when it recurs regularly", () => {
+test("an event counts as unusual when it follows a long silence, but not when it recurs regularly", () => {
   const unusualAt = (...timesMs: number[]): number[] => {
     const isUnusual = createRoutine();
     return timesMs.filter((ms) => isUnusual("step", ms * 1000));
@@ -180,7 +180,7 @@ test("a run that ends early has the same history as the full run, up to its fina
 });
 
 test.runIf(isFull)(
-  "run rechecks early-ended failures at full length, and runs some seeds at full length anyway",
+  "run reports a failure of a shortened run only if the full run has it too, and runs some seeds in full anyway",
   async () => {
     const scenario = fileOf(
       "early.yaml",

@@ -75,14 +75,17 @@ test.each([401, 402, 429, 500, 503])(
 test.each([
   ["POST /signup", ["POST /signup", "POST /login", "POST /notes"]],
   ["POST /login", ["POST /signup", "POST /login"]],
-])("requests are sent only if the last sign-in step succeeds: %s is rejected", async (rejected, expected) => {
-  const file = `signIn:
+])(
+  "recorded requests are still sent after a rejected sign-up, but not after a rejected login: %s",
+  async (rejected, expected) => {
+    const file = `signIn:
   - { request: POST /signup, json: { password: "{{user.password}}" } }
   - { request: POST /login, json: { password: "{{user.password}}" } }
 requests:
   - request: POST /notes`;
-  expect((await send(file, (line) => (line === rejected ? 403 : {}))).received).toEqual(expected);
-});
+    expect((await send(file, (line) => (line === rejected ? 403 : {}))).received).toEqual(expected);
+  },
+);
 
 test.each([
   ["DELETE /projects/{{list.body.1.id}}", ["DELETE /projects/2"]],

@@ -78,11 +78,14 @@ describe("choosing which requests recorded from tests to replay", () => {
     ['{"locker":"north","member":"kim"}', '{"locker":"north","member":"a b"}'],
     ["locker=north&member=kim", "locker=north&member=a+b"],
     ["plain text", "plain text"],
-  ])("varies one field of the body %s", (body, expected) => {
-    const input = defined(source.withField)("last", { path: ["member"], value: "a b" }) as string;
-    expect(atob(variedRequest({ ...all[1][0], body: btoa(body) }, input).body)).toBe(expected);
-    expect(defined(source.ofTests).readsAfter(input)).toMatchObject([{ input: "list" }]);
-  });
+  ])(
+    "can replace one field in a JSON or form body, and leaves other bodies unchanged: %s",
+    (body, expected) => {
+      const input = defined(source.withField)("last", { path: ["member"], value: "a b" }) as string;
+      expect(atob(variedRequest({ ...all[1][0], body: btoa(body) }, input).body)).toBe(expected);
+      expect(defined(source.ofTests).readsAfter(input)).toMatchObject([{ input: "list" }]);
+    },
+  );
 
   test("pairs the writes of one test, even if the test's second write was rejected", () => {
     const tests = defined(source.ofTests);

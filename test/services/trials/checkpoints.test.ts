@@ -554,7 +554,7 @@ test("chooseRepeats, limited to 200 recorded writes, keeps a rare route's write 
 
 const ONCE: Template = { ...post("claim", {}, { isSignIn: true }), isSetup: true };
 
-test("a write that works only once is searched", async () => {
+test("the race search tests a request that succeeds once and then gets 409", async () => {
   const claim: Routes[string] = async ({ read, write }) =>
     (await read("claims")).length > 0 ? 409 : write({ claims: {} });
   expect(pairsIn(await racesOf({ claim }, ONCE))).toContain(": claim + claim");
@@ -657,7 +657,7 @@ test("a transfer is raced against its recipient's deposit, transfer and withdraw
   expect(defined(catalog.obligations).filter(({ why }) => why !== undefined)).toEqual([]);
 });
 
-test("a route that a transfer's recipient may not use is reported as a coverage gap", async () => {
+test("a transfer is listed as untested for races if the recipient's withdrawal is rejected", async () => {
   const { obligations = [] } = await walletsOf(false);
   expect(obligations.filter(({ why }) => why !== undefined)).toMatchObject([
     { request: "send", why: "withdraw from the other account was not accepted, or touched another row" },
@@ -677,7 +677,7 @@ test("a recorded transfer replayed as the other user is sent with that user's co
   expect(await defined(request).json()).toEqual({ to: fieldsOf(await defined(first).json())["email"] });
 });
 
-test("the first login of a new account is raced, since later logins insert no session", async () => {
+test("the race search creates a new account so that it can race two first logins, which both insert a session", async () => {
   const routes: Routes = {
     signup: async ({ write, body }) => (body["name"] ? write({ users: { name: body["name"] } }) : 409),
     async login({ read, write, body: { name } }) {

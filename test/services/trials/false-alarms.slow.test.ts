@@ -167,7 +167,7 @@ describe("outgoing calls made after the response", () => {
     expect(await causesOf(routes)).toEqual(["repeated-effect: POST /out"]);
   });
 
-  test("a batched endpoint is still compared if another operation calls it once per request", async () => {
+  test("an endpoint that gets batched traces is still checked if another route calls it once per request", async () => {
     const routes: Routes = {
       ...voting(trace),
       "POST /b": ({ after, post }) => Promise.resolve(after(5000, () => post("/out", { text: "hi" }))),

@@ -77,7 +77,7 @@ test.each<[Data, boolean]>([
   expect(isAcknowledged(answer(200, body), usual)).toBe(expected);
 });
 
-test("isAcknowledged rejects an unusual status, or a redirect to a different page", () => {
+test("a response does not count as a success if its status or redirect target differs in kind from the normal one", () => {
   const redirect = (location: string) => answer(303, "", { output: { location } });
   expect(isAcknowledged(answer(202), [answer(201)])).toBe(false);
   expect(isAcknowledged(redirect("/z/2"), [redirect("/z/1")])).toBe(true);
@@ -251,13 +251,18 @@ test.each([
   [{ [OTHER_ROUTE_HEADER]: "1" }, [], "POST /q to out"],
   [{ [OTHER_ROUTE_HEADER]: "1" }, ["/q"], undefined],
   [{}, [], undefined],
-])("missingRouteIn for the response headers %j and the writes %j returns %s", (headers, writes, route) => {
-  const made = httpCall("/q");
-  const request = { ...made.request, access: { reads: [], writes } };
-  expect(
-    missingRouteIn(seen([], { calls: [{ ...made, request, answer: { ...defined(made.answer), headers } }] })),
-  ).toBe(route);
-});
+])(
+  "a mock's reply with the headers %j, to a call that wrote %j, is reported as the missing route %s",
+  (headers, writes, route) => {
+    const made = httpCall("/q");
+    const request = { ...made.request, access: { reads: [], writes } };
+    expect(
+      missingRouteIn(
+        seen([], { calls: [{ ...made, request, answer: { ...defined(made.answer), headers } }] }),
+      ),
+    ).toBe(route);
+  },
+);
 
 test.each([
   ["mails", [], true],

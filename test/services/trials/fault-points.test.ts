@@ -74,7 +74,7 @@ test("in a loop, faults are injected only at the first read and the first two wr
   expect(names).toEqual(["db r a #0", "db w a #0", "db w a #1"]);
 });
 
-test("calls after the response get faults only if they change data, with a kill at the response", () => {
+test("after the response, faults are injected only into calls that change data, plus a kill at the response itself", () => {
   expect(faultsOf("w b", "answer", "r a", "w other", "w ignored", "w a").slice(1)).toEqual([
     "response #0: kill sigterm",
     `late db w a #0: error ${DURABLE}`,
@@ -214,7 +214,7 @@ test.each<[string, () => LiveCall[], Effect[], string[]]>([
     [AFTER_ANSWER, `out w: ${ALL}`],
   ],
   ["one without an effect there", () => [write({ ...JOB, to: "out" })], [ROW], []],
-])("the expected fault injection points are listed for %s", (_, make, effects, expected) => {
+])("faults are planned only at calls and file writes that change data: %s", (_, make, effects, expected) => {
   expect(pointsIn(make, effects)).toEqual(expected);
 });
 
@@ -222,10 +222,13 @@ test.each([
   [200, "db", true],
   [202, "db", false],
   [200, "out", false],
-])("a write after a %i response, to %s, gets a slow-commit fault: %s", (status, to, isSlow) => {
-  const points = pointsIn(() => [write({ to })], [ROW, SENT], status, true);
-  expect(points.map((point) => point.includes("slow-commit"))).toEqual([false, isSlow]);
-});
+])(
+  "whether a write after a %i response, sent to %s, is tested with a slow commit is %s",
+  (status, to, isSlow) => {
+    const points = pointsIn(() => [write({ to })], [ROW, SENT], status, true);
+    expect(points.map((point) => point.includes("slow-commit"))).toEqual([false, isSlow]);
+  },
+);
 
 test.each([
   ["list", 2],
@@ -303,17 +306,20 @@ test.each<[string, Fault, [name: string, nth: number, isLate: boolean], LiveCall
     [tcp("MAIL FROM:"), reply("250"), reply("354"), reply("250", 2), tcp("250"), reply("250")],
     ["crash api 10"],
   ],
-])("an armed fault hits %s", (_, fault, [name, nth, isLate], calls, expected) => {
-  const site = scriptedSite({});
-  const events: string[] = [];
-  let step = 0;
-  let listener: Parameters<Site["calls"]["listen"]>[0] = () => {};
-  site.calls.listen = (each) => ((listener = each), () => {});
-  site.driver.inject = (effect, _name, { machine }) => void events.push(`${effect} ${machine} ${step}`);
-  arm(site, "A#1", { name, nth, isLate }, fault);
-  for (; step < 2 * calls.length; step++)
-    listener(calls[step >> 1] as LiveCall, step % 2 === 1, {
-      lose: () => events.push(`lost ${step}`),
-    } as never);
-  expect(events).toEqual(expected);
-});
+])(
+  "a fault planned for one call of a request is injected at exactly that point: %s",
+  (_, fault, [name, nth, isLate], calls, expected) => {
+    const site = scriptedSite({});
+    const events: string[] = [];
+    let step = 0;
+    let listener: Parameters<Site["calls"]["listen"]>[0] = () => {};
+    site.calls.listen = (each) => ((listener = each), () => {});
+    site.driver.inject = (effect, _name, { machine }) => void events.push(`${effect} ${machine} ${step}`);
+    arm(site, "A#1", { name, nth, isLate }, fault);
+    for (; step < 2 * calls.length; step++)
+      listener(calls[step >> 1] as LiveCall, step % 2 === 1, {
+        lose: () => events.push(`lost ${step}`),
+      } as never);
+    expect(events).toEqual(expected);
+  },
+);

@@ -19,7 +19,7 @@ test.each([
   ["keeps its failure", true, ["stays-broken"]],
   ["tries again", false, []],
 ])(
-  "a cold-start fault fails a lazy initializer only if it stays broken: one that %s",
+  "failing a service's first request is reported only if its lazy setup never recovers: one that %s",
   async (_, keepsFailure, expected) => {
     const { rules, pairs } = await search("partial-failures", {
       async "POST /a"({ memory, read, write, body }) {

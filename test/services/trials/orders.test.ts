@@ -142,7 +142,7 @@ describe("choice of interleavings", () => {
     expect(twice(storing("db", "seats"))).toEqual([]);
   });
 
-  test("a request raced with itself is paused at each call but the last, until the other can finish", () => {
+  test("a request raced against itself is paused at each read and write in turn, long enough for the other to finish", () => {
     const one = profile(["begin", "r a", "r a", "w b", "commit"]);
     expect(twice(one)).toEqual(["0 r a#0", "0 r a#1", "0 w b#0"]);
     expect(twice(one, { isPrivate: true }).at(-1)).toBe("0 commit#0");

@@ -39,7 +39,7 @@ test("two database states that differ only in random keys count as equal, unless
   expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w, w))).toBe(false);
 });
 
-test("a key that is equal in two runs is compared as content, even if it is called id", () => {
+test("a column named id is compared by value if it is the same in two sequential runs, so is not random", () => {
   const named = (a: string, b: string): Observation => family(a, b, "none", "id");
   expect(areAlike(named(p, q), named(p, q), named(p, q), named(q, p))).toBe(false);
 });

@@ -32,14 +32,17 @@ test.each([
   ["a copy of a balance", total(160), 130, "blip follows items.n, so protect that with a lock", false],
   ["a running total", [], 130, "blip is computed from earlier data", false],
   ["a serial number", [], 101, "a sequence", true],
-])("the advice for a repeated value fits %s", (_, others, second, expected, isUnique) => {
-  const { advice } = described(
-    seen(OK, [...others, ...rows(100, 100)]),
-    seen(OK, [...others, ...rows(100, second)]),
-  );
-  expect(advice).toContain(expected);
-  expect(advice.includes("unique")).toBe(isUnique);
-});
+])(
+  "the fix suggested for a duplicated value is a unique index only for serial numbers: %s",
+  (_, others, second, expected, isUnique) => {
+    const { advice } = described(
+      seen(OK, [...others, ...rows(100, 100)]),
+      seen(OK, [...others, ...rows(100, second)]),
+    );
+    expect(advice).toContain(expected);
+    expect(advice.includes("unique")).toBe(isUnique);
+  },
+);
 
 test.each([
   ["a second row", rows(1, 1), rows(1), true],

@@ -156,7 +156,7 @@ test("a suspected race that a rerun does not show is listed as unconfirmed, unle
 test.each([
   { is: "state if a read misses it", isRefilled: false, rules: ["lost-update"] },
   { is: "a cache if deleting it changes no answer", isRefilled: true, rules: [] },
-])("an expiring key is treated as $is", async ({ isRefilled, rules }) => {
+])("the race search treats a key with a TTL as $is", async ({ isRefilled, rules }) => {
   const key = (n: number): Effect[] =>
     changed({ n: 0 }, { n }).map((each) => ({ ...each, isTemporary: true }));
   const inTurn: Script["inTurn"] = (count, { deletes, reads }) => ({
@@ -285,7 +285,7 @@ test("a stale read that does not recur when the race is rerun from a fresh boot 
   expect(await tried({ inTurn: showing, race })).toEqual({ orderCount: 2, hasHealed: true, suspect: null });
 });
 
-test("a suspected race stays unconfirmed if the sequential runs crash during the long wait", async () => {
+test("a suspected race is marked as unconfirmed if the service crashes in the sequential runs that should confirm it", async () => {
   const inTurn: Script["inTurn"] = (count, { settleMs }) => ({
     ...stored(count, 1),
     crash: settleMs > 0 ? "ended" : null,
@@ -305,7 +305,7 @@ test("a pair is untested if its sequential runs return different statuses when r
 test.each([
   ["stale-read", 0],
   ["lost-update", 1],
-])("a session state that no sequential run produces is a %s if a read returns %i", async (rule, shown) => {
+])("a race that loses a session update is reported as %s if a later read returns %i", async (rule, shown) => {
   const session = (n: number, read: number) => ({
     effects: (n === 0 ? [] : changed({ n: 0 }, { n })).map((each) => ({ ...each, isTemporary: true })),
     reads: [answer(200, { n: read }), answer(200, { n: read })],

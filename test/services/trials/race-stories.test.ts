@@ -65,7 +65,7 @@ test.each([
   ["the damaged table is read after its change", "A r u * !, B w u, B w zork, A r zork, A w zork"],
   ["a write is held", "A r zork, A w u * !, B w u, B w zork, A w zork"],
   ["nothing that it has read is written", "A r u, A r d * !, B r zork, B w zork"],
-])("the read on which the write depends is blamed if %s", (_, story) => {
+])("a race report blames the read on which the faulty write depends, even if %s", (_, story) => {
   const steps = story.split(", ");
   const calls = steps.map((step, at) => {
     const [client, verb, table = ""] = step.split(" ");

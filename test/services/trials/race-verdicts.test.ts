@@ -488,7 +488,7 @@ test.each([
   { key: "generated", ids: [7, 8], writers: ["A#1", "B#2"], balance: 20, rule: null },
   { key: "generated", ids: [7, 8], writers: ["A#1"], balance: 10, rule: "other-state" },
 ] as const)(
-  "a new row with a $key key, writers $writers and balance $balance instead of 20 violates $rule",
+  "a race that creates a row with a $key key, written by $writers, with balance $balance (correct: 20) is judged as $rule",
   ({ ids, writers, balance, rule }) => {
     const calls = [WRITE, ...writers.map((writer) => call(writer, "upsert", { writes: ["wallets"] }))];
     const race = seen([201, 201], [added("wallets", { id: ids[0], balance })], { calls });
@@ -501,7 +501,7 @@ test.each([
   ["stale-read", "old"],
   ["other-state", "current"],
 ])(
-  "an old value cached without a TTL breaks the rule %s if later reads return the %s value",
+  "a race that caches an old value forever is reported as %s if later reads return the %s value",
   (rule, shown) => {
     const showing = (name: string) => ({
       reads: [answer(200, { name })],

@@ -89,14 +89,17 @@ test.each<[string, Start, string | undefined]>([
     { calls: [made("a", INSERT), call("start", INSERT, { from: "b", body: "INSERT 0" })] },
     undefined,
   ],
-])("tryStart gives the expected verdict when two replicas start together: %s", async (_, start, rule) => {
-  const runner = await TrialRunner.open(siteOf(start), 0);
-  const context = { runner, requestOf: () => answer(200).request, secrets: new Secrets() };
-  const pair = { before: [], requests: ["r1", "r1"] as [string, string], reads: [], settleMs: 0 };
-  const { suspect, faults } = await tryStart(context as unknown as TrialContext, pair);
-  expect(suspect?.describe().rule).toBe(rule);
-  expect(faults).toMatchObject([rule === undefined ? { held: 2, failed: 0 } : { held: 0, failed: 1 }]);
-});
+])(
+  "two replicas that start at once are reported only if starting together does harm: %s",
+  async (_, start, rule) => {
+    const runner = await TrialRunner.open(siteOf(start), 0);
+    const context = { runner, requestOf: () => answer(200).request, secrets: new Secrets() };
+    const pair = { before: [], requests: ["r1", "r1"] as [string, string], reads: [], settleMs: 0 };
+    const { suspect, faults } = await tryStart(context as unknown as TrialContext, pair);
+    expect(suspect?.describe().rule).toBe(rule);
+    expect(faults).toMatchObject([rule === undefined ? { held: 2, failed: 0 } : { held: 0, failed: 1 }]);
+  },
+);
 
 test.each([
   ["create table if not exists a", null, false, true],

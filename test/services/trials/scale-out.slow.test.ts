@@ -35,7 +35,7 @@ function placeOf(file: string, code: string): string {
   return `${file}:${lines.findIndex((line) => line.includes(code)) + 1}`;
 }
 
-test("the scale-out search finds a push, a logout and a daily job that assume a single instance", async () => {
+test("the scale-out search finds bugs in push events, logout and a daily job that appear only with two instances", async () => {
   const { code, text } = await search("./feed.sim.ts", "buggy", "scale-out");
   for (const expected of [
     "3 UNEXPECTED problems",

@@ -176,11 +176,14 @@ describe("the setup of a service that restarts for each attempt", () => {
   test.each([
     { isStored: true, isSentAgain: false },
     { isStored: false, isSentAgain: true },
-  ])("is sent again only if it lives in memory: %j", async ({ isStored, isSentAgain }) => {
-    const { log, pairs } = await search("races", remembering(isStored), { isSearch: true });
-    expect(pairs[0]).toMatchObject({ isSuspect: true });
-    expect([countOf(log, SETUP) > 1, log.includes("restart")]).toEqual([isSentAgain, !isSentAgain]);
-  });
+  ])(
+    "is repeated only if its result was held in memory, not in the database: %j",
+    async ({ isStored, isSentAgain }) => {
+      const { log, pairs } = await search("races", remembering(isStored), { isSearch: true });
+      expect(pairs[0]).toMatchObject({ isSuspect: true });
+      expect([countOf(log, SETUP) > 1, log.includes("restart")]).toEqual([isSentAgain, !isSentAgain]);
+    },
+  );
 });
 
 describe("prioritization of request pairs", () => {

@@ -141,7 +141,7 @@ describe("the partial-failure search", () => {
     expect(pair).toMatchObject({ isSuspect: false, hasHealed: true, orderCount: 4 });
   });
 
-  test("a job that seems done but runs again later is reported as stored-twice", async () => {
+  test("reports a duplicate write (stored-twice) when a background job is run again a minute later", async () => {
     expect(await rulesOf(withJob(60_000, (body) => body))).toContain("stored-twice");
   });
 
@@ -168,7 +168,7 @@ describe("the partial-failure search", () => {
     { uses: "stores a hash of it", keyOf: (key: string) => `hash-${key.length}`, identity: "key" },
     { uses: "does not read it", keyOf: () => undefined, identity: undefined },
   ])(
-    "a request is retried with an idempotency key if the service $uses: $identity",
+    "resends a request with an idempotency key only if the service uses that key: it $uses ($identity)",
     async ({ keyOf, identity }) => {
       const routes = service(async ({ read, write, body, key }) => {
         const own = key && keyOf(key);
@@ -186,7 +186,7 @@ describe("the partial-failure search", () => {
     [1, false, ["older-event-wins"]],
     ["2031-01-01T00:00:00.000Z", true, []],
   ])(
-    "reordered events starting at sequence %j (order checked: %s) violate %j",
+    "delivers webhook events out of order from sequence %j, and with the service checking order (%s) reports %j",
     async (sequence, isChecked, expected) => {
       const routes: Routes = {
         "GET /a": listing("a"),
@@ -360,15 +360,18 @@ describe("searches on unusual services", () => {
   test.each([
     [false, ["reads-fail"]],
     [true, []],
-  ])("reads that fail after a fault (also without the fault: %s) violate %j", async (isAlways, expected) => {
-    const { rules } = await search("partial-failures", {
-      async "GET /a"({ read, memory }) {
-        const rows = await read("a");
-        return memory.has("broken") || (isAlways && rows.length > 0) ? 500 : 200;
-      },
-      "POST /a": (handling) =>
-        adding(handling).catch(() => (isAlways || handling.memory.set("broken", 1), 500)),
-    });
-    expect(rules.filter((rule) => rule === "reads-fail")).toEqual(expected);
-  });
+  ])(
+    "reads that fail after a fault are reported only if they work without it (always failing: %s gives %j)",
+    async (isAlways, expected) => {
+      const { rules } = await search("partial-failures", {
+        async "GET /a"({ read, memory }) {
+          const rows = await read("a");
+          return memory.has("broken") || (isAlways && rows.length > 0) ? 500 : 200;
+        },
+        "POST /a": (handling) =>
+          adding(handling).catch(() => (isAlways || handling.memory.set("broken", 1), 500)),
+      });
+      expect(rules.filter((rule) => rule === "reads-fail")).toEqual(expected);
+    },
+  );
 });

@@ -136,7 +136,7 @@ describe("probing each route before a search", () => {
     },
   );
 
-  test("waits for a job that only changes a status", async () => {
+  test("waits for a background job even if it only changes a row's status", async () => {
     const { of } = await surveyed({
       async "POST /a"({ write, after }) {
         await write({ a: { id: 1, state: "open" } });
@@ -165,7 +165,7 @@ describe("probing each route before a search", () => {
     },
   );
 
-  test("does not treat an in-memory rate limit as a limit to race", async () => {
+  test("does not mistake a rate limit's 429 for a quota whose last unit should be raced for", async () => {
     const { survey, of } = await surveyed({
       async "POST /a"({ memory, write, body }) {
         memory.set("count", Number(memory.get("count") ?? 0) + 1);
@@ -179,43 +179,49 @@ describe("probing each route before a search", () => {
     [250, 100],
     [250_000, 100_000],
     [25e12, 1e13],
-  ])("reaches a stored limit of %i with amounts of %i per request", async (limit, largest) => {
-    const routes: Routes = {
-      async "POST /a"({ read, write, body }) {
-        const sum = [body, ...(await read("a"))].reduce((total, { amount }) => total + Number(amount), 0);
-        return sum > limit ? 402 : write({ a: { ...body, left: limit - sum } });
-      },
-    };
-    const { survey, of } = await surveyed(
-      routes,
-      sourceOf(routes, ({ amount }) => ({ amount })),
-    );
-    const [last] = defined((await survey.limitsOf(of("POST /a")))[0]);
-    expect([last.before.length, last.choice.amount]).toEqual([1, largest]);
-  });
+  ])(
+    "reaches a spending limit of %i quickly, by sending amounts of %i per request",
+    async (limit, largest) => {
+      const routes: Routes = {
+        async "POST /a"({ read, write, body }) {
+          const sum = [body, ...(await read("a"))].reduce((total, { amount }) => total + Number(amount), 0);
+          return sum > limit ? 402 : write({ a: { ...body, left: limit - sum } });
+        },
+      };
+      const { survey, of } = await surveyed(
+        routes,
+        sourceOf(routes, ({ amount }) => ({ amount })),
+      );
+      const [last] = defined((await survey.limitsOf(of("POST /a")))[0]);
+      expect([last.before.length, last.choice.amount]).toEqual([1, largest]);
+    },
+  );
 
   test.each([
     ["a quota in the same row", 137, () => 1, 39],
     ["a stock that falls by one", 30, () => -1, 29],
     ["a balance with a cap on each payout", 2550, (amount: number) => -amount, 24],
-  ])("repeats a request up to the distant limit of %s", async (_, start, stepOf, countBefore) => {
-    const routes: Routes = {
-      "POST /open": ({ write }) => write({ a: { id: 1, n: start, m: 177 } }),
-      async "POST /a"({ read, write, body }) {
-        const [row] = await read("a");
-        if (row === undefined) return 404;
-        const step = stepOf(Number(body["amount"]));
-        const n = Number(row["n"]) + step;
-        return step < -100 || n < 0 || (step > 0 && n > 177) ? 409 : write({ a: { ...row, n } });
-      },
-    };
-    const { survey, of } = await surveyed(
-      routes,
-      sourceOf(routes, ({ amount }) => ({ amount })),
-    );
-    const limits = await survey.limitsOf(of("POST /a"));
-    expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
-  });
+  ])(
+    "repeats a request dozens of times to get one short of the limit of %s",
+    async (_, start, stepOf, countBefore) => {
+      const routes: Routes = {
+        "POST /open": ({ write }) => write({ a: { id: 1, n: start, m: 177 } }),
+        async "POST /a"({ read, write, body }) {
+          const [row] = await read("a");
+          if (row === undefined) return 404;
+          const step = stepOf(Number(body["amount"]));
+          const n = Number(row["n"]) + step;
+          return step < -100 || n < 0 || (step > 0 && n > 177) ? 409 : write({ a: { ...row, n } });
+        },
+      };
+      const { survey, of } = await surveyed(
+        routes,
+        sourceOf(routes, ({ amount }) => ({ amount })),
+      );
+      const limits = await survey.limitsOf(of("POST /a"));
+      expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
+    },
+  );
 
   test("sends an amount of at most 100 to a route that stores more data for larger amounts", async () => {
     let largest = 0;

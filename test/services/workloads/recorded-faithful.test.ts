@@ -102,14 +102,14 @@ test.each([
     "user /login, user2 /login, user /notes, user /refunds, user2 /notes, user2 /tags",
   ],
 ])(
-  "after %j, recording %j with another account replaces the repeated requests",
+  "after recording %j, recording %j as a second user keeps a repeated request twice only if others may depend on it",
   async (first, second, expected) => {
     const steps = await stepsOf(...sessionOf(0, first), ...sessionOf(1, second));
     expect(steps.map(({ account, path }) => `${account} ${path}`).join(", ")).toBe(expected);
   },
 );
 
-test("an edited request file does not get a known route again for another account", () => {
+test("re-recording does not add a route to an edited request file again just because another account called it", () => {
   const own = "requests:\n  - request: POST /notes\n";
   const next = `${own}  - { request: POST /notes, as: user2 }\n  - { request: POST /tags, as: user2 }\n`;
   expect(parseScript(withMoreRequests({ own, last: undefined, next }).text).map(labelOf)).toEqual([

@@ -191,10 +191,13 @@ function onboarding(name: string, paths: readonly string[]) {
 test.each([
   ["after", ["/login", "/onboarding/bonus"]],
   ["before", ["/signup", "/onboarding/bonus", "/login"]],
-])("a write with a password and the name of a setup step is searched %s the login", async (name, paths) => {
-  const { plan, options } = await onboarding(name, paths);
-  const found = await options.system.trials?.findPairs(plan.policy, "races");
-  expect(found).toMatchObject({
-    requests: { writes: ["POST /notes", BONUS], searchable: ["POST /notes", BONUS] },
-  });
-});
+])(
+  "a write that looks like part of sign-up, with a password, is still searched for races when recorded %s the login",
+  async (name, paths) => {
+    const { plan, options } = await onboarding(name, paths);
+    const found = await options.system.trials?.findPairs(plan.policy, "races");
+    expect(found).toMatchObject({
+      requests: { writes: ["POST /notes", BONUS], searchable: ["POST /notes", BONUS] },
+    });
+  },
+);

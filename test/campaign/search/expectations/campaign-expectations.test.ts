@@ -117,7 +117,7 @@ describe("the expect bounds of a campaign", () => {
   });
 });
 
-test("a measure gives one value per run exactly if it is marked isOfRun", async () => {
+test("exactly the metrics marked isOfRun give a single value per run, rather than samples or a ratio", async () => {
   const plan = drawPlan(toyScenario("one"), { seed: 1, policy, system: toySystem, invariants: [] });
   const outcome = await run(plan, { system: toySystem, invariants: [] });
   for (const { name, figure, isOfRun, quantile } of measures) {

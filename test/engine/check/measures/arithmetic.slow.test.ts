@@ -122,7 +122,7 @@ describe("regions", () => {
   const regions = { roundTrips: { us: { asia: "160ms", eu: "80ms" }, eu: { asia: "220ms" } }, jitter: 0 };
   const far = { network: { regions }, timing: { retryMs: "400ms" } };
 
-  test("the boot is not measured", async () => {
+  test("read latency leaves out the cluster's startup, even if clients begin at 0 s", async () => {
     const workload = even(20, { from: "us", begins: "0s", mix: { get: 1 } });
     await expectMeasures(planWith("quorum(read=3,write=1)", { ...far, workload }), {
       "read-p99.9": [160, 0.1],
@@ -447,7 +447,7 @@ describe("cost", () => {
     await expectMeasures(writes({ keys }), { messages: 4, "load-skew": 2 / (4 / 3) });
   });
 
-  test("a write that its own replica acknowledges is still sent to the two others", async () => {
+  test("a write that needs only the local replica's acknowledgement still costs four messages to replicate", async () => {
     await expectMeasures({ ...writes({}), policy: LOCAL }, { messages: [4, 0.1] });
   });
 

@@ -50,9 +50,12 @@ test.each([
   ["the same by a subscriber", ["subscribe [1]", send(1, 5, 0), poll("[0 5]"), poll("[0 5]")], []],
   ["sends that go back", [send(1, 5, 1), send(1, 6, 0), poll("[0 6] [1 5]")], ["nonmonotonic-send"]],
   ["a poll that goes back", [send(1, 5, 0), send(1, 6, 1), poll("[1 6]", "[0 5]")], ["nonmonotonic-poll"]],
-])("the log checker finds the expected anomalies for: %s", async (_, calls, anomalies) => {
-  expect(await anomaliesOf(sequence("assign [1]", ...calls))).toEqual(anomalies);
-});
+])(
+  "the Kafka-style log checker reports only lost, duplicated, invented or reordered messages: %s",
+  async (_, calls, anomalies) => {
+    expect(await anomaliesOf(sequence("assign [1]", ...calls))).toEqual(anomalies);
+  },
+);
 
 test("polling a failed or uncommitted send is an anomaly", async () => {
   const failed = edn("0 invoke send [[:send 1 5]]", "0 fail send [[:send 1 5]]");
