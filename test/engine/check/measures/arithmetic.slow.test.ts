@@ -470,14 +470,14 @@ describe("cost", () => {
     });
   });
 
-  test("one of two copies of a value leaves the zone, whose loss stops the cluster", async () => {
+  test("one of two copies of a value leaves the zone, and R = 1, W = 3 tolerates failures only for reads", async () => {
     const cluster = { zones: { a: ["n1", "n2"], b: ["n3"] } };
     await expectMeasures(writes({ valueLength: 10_000 }, { cluster, cpu: {} }), {
       "cross-zone-bytes": [10_000, 250],
       price: [10_000 * 0.02, 5],
-      "read-node-tolerance": 1,
-      "write-node-tolerance": 1,
-      "read-zone-tolerance": 0,
+      "read-node-tolerance": 2,
+      "write-node-tolerance": 0,
+      "read-zone-tolerance": 1,
       "write-zone-tolerance": 0,
     });
   });
