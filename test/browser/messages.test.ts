@@ -119,7 +119,7 @@ describeInBrowser("messages in the diagram", () => {
     }
   });
 
-  test.runIf(isFull)("a duplicated message is drawn with an arrow for each delivery", async () => {
+  test.runIf(isFull)("the diagram shows one arrow for each delivery of a duplicated message", async () => {
     const all = of("c1#3");
     const twice = all.filter(({ send, end }) =>
       all.some((other) => other.send === send && other.end !== end),

@@ -36,7 +36,7 @@ beforeAll(async () => {
 describeInBrowser("the page of a study, from a file", () => {
   const browser = useBrowser();
 
-  test("the study page shows its question, guarantees and all figures, without browser errors", async () => {
+  test("the policy comparison page shows its question, guarantees and all figures, without browser errors", async () => {
     const { page, complaints } = await browser.open(html);
     expect(await page.locator("main p").first().textContent()).toBe("Is <b>one</b> copy enough?");
     const [plain, majority] = await page.locator("#promises tbody tr").allTextContents();
@@ -54,7 +54,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(complaints).toEqual([]);
   });
 
-  test("the study page draws legend keys between 10 and 40 pixels wide", async () => {
+  test("the policy comparison page shows legend symbols between 10 and 40 pixels wide", async () => {
     const { page } = await browser.open(html);
     for (const box of await page
       .locator(".key")
@@ -64,7 +64,7 @@ describeInBrowser("the page of a study, from a file", () => {
     }
   });
 
-  test("the study page gives a link and a replay command for runs with violations", async () => {
+  test("the policy comparison page gives a link and a replay command for runs with violations", async () => {
     const { page } = await browser.open(html);
     const rows = page.locator("#broken tbody tr");
     expect(await rows.count()).toBe(2);
@@ -80,7 +80,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(await page.locator("#verdict").textContent()).toContain("violation");
   });
 
-  test("a table on the study page can be sorted by column with the keyboard", async () => {
+  test("a table on the policy comparison page can be sorted by column with the keyboard", async () => {
     const { page } = await browser.open(html);
     const section = page.locator("section", {
       has: page.getByRole("heading", { name: "near, partitions", exact: true }),
@@ -96,7 +96,7 @@ describeInBrowser("the page of a study, from a file", () => {
     expect(await policies()).toEqual(["abd", "naive"]);
   });
 
-  test("the study page plots any two measures and names the policies on the Pareto front", async () => {
+  test("the policy comparison page plots any two measures and names the policies on the Pareto front", async () => {
     const { page } = await browser.open(html);
     const front = page.locator("#front-text");
     await page.locator("#across").selectOption("messages");
@@ -124,10 +124,13 @@ describeInBrowser("the page of a study, from a file", () => {
       ],
       2,
     ),
-  )("the study page is accessible and does not overflow: dark $isDark, $width pixels", async (options) => {
-    const { page } = await browser.open(html, options);
-    expect(await barriers(page)).toEqual([]);
-    expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(options.width);
-    expect(await hiddenSideways(page)).toEqual([]);
-  });
+  )(
+    "the policy comparison page is accessible and does not overflow: dark $isDark, $width pixels",
+    async (options) => {
+      const { page } = await browser.open(html, options);
+      expect(await barriers(page)).toEqual([]);
+      expect(await page.evaluate("document.documentElement.scrollWidth")).toBeLessThanOrEqual(options.width);
+      expect(await hiddenSideways(page)).toEqual([]);
+    },
+  );
 });

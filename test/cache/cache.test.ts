@@ -290,7 +290,7 @@ describe("stopping a cache", () => {
     await cache.stop();
   });
 
-  test("leaves no timer behind after any mix of operations", async () => {
+  test("leaves no timer behind after writes through several nodes", async () => {
     const cluster = createCluster(5, { latencyMs: 2 });
     cache = cluster.node("n1");
     for (let index = 0; index < 20; index++) {

@@ -566,7 +566,7 @@ describe("a cluster", () => {
   });
 });
 
-test("can mix nodes configured with policy raft and with policy multi-paxos", async () => {
+test("nodes configured with policy raft and with policy multi-paxos form one working cluster", async () => {
   const all = ["raft", "multi-paxos", "raft"].flatMap((policy, index) => start([index + 1], { policy }));
   await ready(all);
   await write(all[0]);
@@ -654,7 +654,7 @@ describe("a misconfigured node", () => {
     ]);
   });
 
-  test("may join with a different eviction setting, to allow rolling changes", async () => {
+  test("still joins with a different eviction setting, to allow rolling changes", async () => {
     const disks = [1, 2, 3].map(() => new FakeDisk());
     const all = disks.flatMap((disk, index) => start([index + 1], { disk }));
     await ready(all);

@@ -132,7 +132,7 @@ test.each<[object, RegExp]>([
   expect(() => load(fields)).not.toThrow(/hunter2/);
 });
 
-test("a study's setting overrides one value of its config file and keeps the others", () => {
+test("a setting in a policy comparison overrides one value of its config file and keeps the others", () => {
   const settings = { now: {}, larger: { config: { "max-memory": "1gb" } } };
   const study = {
     name: "own",

@@ -72,7 +72,7 @@ describe("a node with a violated invariant", () => {
     },
   };
 
-  test("stops rather than acknowledge a write that may be lost, while the other nodes keep working", async () => {
+  test("stops rather than acknowledge a write that it could lose, while the other nodes keep working", async () => {
     const wrong = start("n1", countsFormerIncarnations, { start: "new" });
     const [second, third] = [start("n2"), start("n3")];
     expect(await endOf(wrong.set("k", "v"))).toBe("unavailable");

@@ -79,7 +79,7 @@ describe("loader deadlock detection", () => {
     expect(tookMs).toBeLessThan(500);
   });
 
-  test("a loader may load other keys, and may get its own key", async () => {
+  test("a loader that loads other keys and reads its own key completes without a deadlock error", async () => {
     const cache = start();
     const sum = await timed(
       cache.getOrLoad("sum", async (key) => {

@@ -46,7 +46,7 @@ describe("remainingMs", () => {
 describe("the ttlMs option of getOrLoad", () => {
   const ttlMs = (minutes: number) => minutes * 60_000;
 
-  test("may be a function that computes the TTL from the loaded value", async () => {
+  test("accepts a function that computes the TTL from the loaded value", async () => {
     const cache = start();
     for (const minutes of [1, 3])
       await cluster.await(cache.getOrLoad(`k${minutes}`, () => minutes, { ttlMs }));

@@ -216,7 +216,7 @@ test.each([
 });
 
 test.each(["isFull", "apply"] as const)(
-  "a listener may write while the leader calls store.%s",
+  "a write made by a listener while the leader calls store.%s is committed along with the outer write",
   async (method) => {
     const listeners: (() => void)[] = [];
     const policy = withKit(multiPaxos, ({ store }) => ({

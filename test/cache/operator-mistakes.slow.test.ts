@@ -317,7 +317,7 @@ describe("in-memory nodes that restart under new names", () => {
     await ready([1, 4, 5]);
   });
 
-  test("never replace members that may return with their disks", async () => {
+  test("never replace members that could still return with their disks", async () => {
     await run(THREE);
     kill([2, 3]);
     disks = null;

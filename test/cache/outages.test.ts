@@ -93,7 +93,7 @@ describe("getMany and setMany", () => {
     },
   );
 
-  test("may exceed the default deadline while keys keep completing", async () => {
+  test("keep running past the default deadline as long as keys keep completing", async () => {
     const cache = start({ latencyMs: 50 } as Partial<CacheOptions>);
     const { end, tookMs } = await timed(cache.setMany(entries));
     expect([...end.values()].every(({ status }) => status === "stored")).toBe(true);

@@ -86,7 +86,7 @@ test("a policy that requires a write-ahead log gets one from drawPlan, run, case
   });
 });
 
-test("a study and the replay of its seed both allow a slow recovery without reporting a violation", async () => {
+test("a policy comparison and the replay of its seed both allow a slow recovery without reporting a violation", async () => {
   const fields = {
     cluster: { machines: 5 },
     workload: { rate: "5/s", keys: 4 },

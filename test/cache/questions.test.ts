@@ -221,7 +221,7 @@ describe("listKeys and countKeys", () => {
     }
   });
 
-  test("countKeys is exact with two nodes down, and fails when all replicas of a key may be down", async () => {
+  test("countKeys is exact with two nodes down, and fails once as many nodes are down as a key has replicas", async () => {
     cluster = createCluster(7, { policy: policyNamed("paxos"), timing: { healthMs: 100 } });
     const keys = Array.from({ length: 100 }, (_, index) => `k${index}`);
     await cluster.await(cluster.node("n1").setMany(keys.map((key) => [key, 1])));

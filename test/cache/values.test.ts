@@ -133,13 +133,13 @@ describe("a custom serializer", () => {
     });
   });
 
-  test("may be JSON itself, with JSON's lossy conversions", async () => {
+  test("set to the JSON object round-trips values with JSON's lossy conversions", async () => {
     cache = createCache({ serializer: JSON });
     await cache.set("k", { at: new Date(0), tags: new Map([["a", 1]]), price: Number.NaN });
     expect(await cache.get("k")).toEqual({ at: "1970-01-01T00:00:00.000Z", tags: {}, price: null });
   });
 
-  test("may produce an empty string, or one that starts like the cache's internal markers", async () => {
+  test("round-trips an empty string, and strings that start like the cache's internal markers", async () => {
     const plain: Serializer = { stringify: String, parse: (text) => text };
     cache = createCache({ serializer: plain });
     for (const text of ["", "@5:x", "=", "{"]) {
@@ -209,7 +209,7 @@ describe("binary values", () => {
     expect(found?.buffer.byteLength).toBe(256);
   });
 
-  test("may be a Uint8Array from another realm, such as a test runner's", async () => {
+  test("round-trip as a Uint8Array from another realm, such as a test runner's", async () => {
     cache = createCache();
     await cache.set("k", runInNewContext("Uint8Array.of(1, 2)"));
     expect(await cache.get("k")).toEqual(Uint8Array.of(1, 2));

@@ -79,7 +79,7 @@ describe("nodes of different releases", () => {
     expect(rejected()).toEqual([{}, {}, {}]);
   });
 
-  test("use the newest wire version that each pair supports", async () => {
+  test("use the newest wire version that both ends of a connection support", async () => {
     const { versions, rejected } = start({ n1: "second", n2: "first", n3: "second" });
     await write("n1", "a");
     await write("n3", "b");

@@ -62,7 +62,7 @@ test.each([
   ["an upgrade", "2", false, expect.stringContaining("cache-sim is a link")],
   ["a workspace package", "1", true, expect.stringContaining("lib is a link")],
 ])(
-  "a base checkout may share node_modules only if no package differs: %s",
+  "sharing node_modules with the base branch's checkout is allowed only if both use the same packages: %s",
   (_name, lock, hasWorkspace, problem) => {
     const folder = writeProject({
       [`head/${BIN}`]: "",

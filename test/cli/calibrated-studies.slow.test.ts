@@ -47,7 +47,7 @@ const explore = (file: string, ...flags: string[]) =>
   cliInProcess(["explore", file, "--workers", "1", "--full", ...flags]);
 const flat = (text: string): string => text.replaceAll(/\s+/g, " ");
 
-test("a study marks a throughput as calibrated, and treats differences within the error as ties", async () => {
+test("a policy comparison treats throughput differences within the calibration error as ties", async () => {
   const file = studyWith(CALIBRATED, undefined, undefined, 'bounds: ["throughput > 800"]');
   const out = join(file, "../out");
   const { code, stdout } = await explore(file, "--out", out);
@@ -66,13 +66,13 @@ test("a study marks a throughput as calibrated, and treats differences within th
   );
 });
 
-test("a study with assumed CPU costs marks throughput as not calibrated", async () => {
+test("a policy comparison with assumed CPU costs marks throughput as not calibrated", async () => {
   const { stdout } = await explore(studyWith("{ operation: 1ms }", "abd, quorum"));
   expect(flat(stdout)).toContain("abd 1000/s, not calibrated, error of ratios 260%");
   expect(flat(stdout)).toContain("it counts messages, and does not rank policies");
 });
 
-test("a study's summary claims no throughput advantage unless it holds in every configuration of the sweep", async () => {
+test("a policy comparison claims no throughput advantage unless it holds in every tested configuration", async () => {
   const sweeps =
     "sweeps: { s: { plots: [throughput], points: { busy: {}, idle: { workload: { think: 50ms } }, assumed: { cpu: { operation: 1ms } } } } }";
   const { stdout } = await explore(studyWith(CALIBRATED, "abd, raft", undefined, sweeps));
@@ -118,7 +118,7 @@ test.each([
     () => studyWith("{ calibration: costs.json, message: 5us }"),
     /either a calibration or assumed costs/,
   ],
-])("a study rejects a calibration with %s", async (_, study, message) => {
+])("a policy comparison rejects a CPU cost calibration with %s", async (_, study, message) => {
   const { code, stderr } = await explore(study());
   expect(stderr).toMatch(message);
   expect(code).toBe(2);

@@ -103,7 +103,7 @@ test("merge says that a shard was interrupted, and that the report is incomplete
   expect(code).toBe(2);
 });
 
-test("--shard with random seeds warns that each shard draws different seeds", async () => {
+test("--shard with random seeds warns that each shard picks different seeds", async () => {
   const { code, stderr } = await cli(
     ["run", "calm", "--policy", "abd", "--seeds", "random:4", "--shard", "1/2"],
     { cwd },

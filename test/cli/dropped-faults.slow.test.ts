@@ -21,7 +21,7 @@ test("a campaign counts the runs from which the fault budget removed a crash", a
   );
 });
 
-test("a study injects crashes beyond the fault budget, and reports this and its arrival model", async () => {
+test("a policy comparison injects more crashes than the policy tolerates, and says so in its report", async () => {
   const text = await output(`policies: [abd], seeds: 2, scenario: { ${SCENARIO} }`, "explore");
   expect(text).toContain("2 of 2 runs had faults beyond the fault budget");
   expect(text).toContain("Arrivals: at fixed times");

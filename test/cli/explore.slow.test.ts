@@ -44,7 +44,7 @@ describe("explore exits with 2 and runs nothing", () => {
     ["[read-p50, availability, messages]", "[]", /^small\.yaml:8:11 measures: expected at least 1 item/],
     ["seeds: 2", "seeds: 1", /^small\.yaml:9:8 seeds: expected at least 2, got 1$/],
     ["seeds: 2", "sedes: 2", /^small\.yaml:9:1 sedes: unknown key: .*; did you mean "seeds"\?$/],
-  ])("for a study with %s changed to %s", async (from, to, problem) => {
+  ])("for a policy comparison file with %s changed to %s", async (from, to, problem) => {
     const cwd = folderWith({ "small.yaml": SMALL.replace(from, to) });
     const { code, stdout, stderr } = await cli(["explore", "small.yaml", "--out", "out"], { cwd });
     expect({ code, stdout }).toEqual({ code: 2, stdout: "" });
@@ -74,7 +74,7 @@ describe("explore exits with 2 and runs nothing", () => {
 });
 
 describe("explore", () => {
-  test("prints two studies of the same name one after the other", async () => {
+  test("prints two policy comparisons of the same name one after the other", async () => {
     const cwd = folderWith({ "small.yaml": SMALL, "other.yaml": SMALL });
     const { code, stdout } = await cli(["explore", "small.yaml", "other.yaml"], { cwd });
     expect(code).toBe(0);
@@ -82,7 +82,7 @@ describe("explore", () => {
   });
 
   test.runIf(isFull)(
-    "with --precision, adds seeds until it is reached, up to the study's seed count",
+    "with --precision, adds seeds until that precision or the configured seed count is reached",
     async () => {
       const study = SMALL.replace("seeds: 2", "seeds: 60").replace(/measures: .*/, "measures: [messages]");
       const cwd = folderWith({ "small.yaml": study });

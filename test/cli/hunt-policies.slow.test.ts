@@ -16,7 +16,7 @@ async function hunted(folder: string, policies: readonly string[] = []): Promise
   return campaign.jobs?.map(({ policy }) => policy);
 }
 
-test("a hunt without --policy runs every policy except naive", async () => {
+test("a long-running search without --policy runs every policy except naive", async () => {
   expect(await hunted(emptyFolder())).toEqual(policyNames.filter((name) => name !== "naive"));
 });
 
@@ -27,7 +27,7 @@ const FORMER = [
 ];
 
 test.each(FORMER.slice(0, amount(1, 3)))(
-  "a resumed hunt keeps testing the policies %j, which were the default when an earlier release started it",
+  "a long-running search started by an earlier release resumes with that release's default policies %j",
   async (policies) => {
     const folder = emptyFolder();
     await hunted(folder, policies);

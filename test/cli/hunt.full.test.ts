@@ -42,7 +42,7 @@ function filesIn(cwd: string): string[] {
   return existsSync(join(cwd, "hunt")) ? readdirSync(join(cwd, "hunt")) : [];
 }
 
-test("a hunt saves a plan, a page and a shrunk plan per finding, and recognizes them on resume", async () => {
+test("a long-running search saves each finding's files, and does not report that finding as new after resuming", async () => {
   const cwd = emptyFolder();
   const shrunkIn = (): string | undefined =>
     filesIn(cwd).find((file) => file.endsWith("-linearizable.shrunk.plan.json"));
@@ -64,7 +64,7 @@ test("a hunt saves a plan, a page and a shrunk plan per finding, and recognizes 
   expect(second.stdout).not.toContain("linearizable  ");
 });
 
-describe("rerunning the same hunt command resumes a hunt", () => {
+describe("rerunning the same command resumes a long-running search", () => {
   test.each([
     ["SIGINT", 130],
     ["SIGTERM", 143],
@@ -98,7 +98,7 @@ describe("rerunning the same hunt command resumes a hunt", () => {
   });
 });
 
-test("a hunt folder rejects a second process, and a hunt with different arguments", async () => {
+test("a long-running search's folder cannot be used by a second process, or with different arguments", async () => {
   const cwd = emptyFolder();
   const lock = join(cwd, "hunt/campaign.lock");
   let second: Promise<Ended> | undefined;
@@ -120,7 +120,7 @@ test("a hunt folder rejects a second process, and a hunt with different argument
   );
 });
 
-test("a hunt rejects --strategy guided", async () => {
+test("the long-running search command rejects --strategy guided", async () => {
   const cwd = emptyFolder();
   const refused = await cli([...sound, "--strategy", "guided"], { cwd });
   expect(refused).toMatchObject({ code: 2, stdout: "" });
@@ -128,7 +128,7 @@ test("a hunt rejects --strategy guided", async () => {
   expect(readdirSync(cwd)).toEqual([]);
 });
 
-test("merging the reports of two hunt shards adds up their run counts", async () => {
+test("merging the reports of two shards of a long-running search adds up their run counts", async () => {
   const cwd = emptyFolder();
   const hunts = ["1/2", "2/2"].map((shard) => cli([...sound, "--for", "8s", "--shard", shard], { cwd }));
   expect((await Promise.all(hunts)).map(({ code }) => code)).toEqual([0, 0]);
@@ -139,7 +139,7 @@ test("merging the reports of two hunt shards adds up their run counts", async ()
   expect(runsIn(cwd)).toBe((runs[0] ?? 0) + (runs[1] ?? 0));
 });
 
-test("a hunt reports a repeatedly exceeded bound as one finding with one plan", async () => {
+test("a long-running search reports a repeatedly exceeded limit as one finding with one saved plan", async () => {
   const cwd = emptyFolder();
   const text = readFileSync(scenario, "utf8").replace(/^policies:.*$/m, "");
   writeFileSync(join(cwd, "bounded.yaml"), `${text}\nexpect: [recovery <= 1ms]\n`);

@@ -161,7 +161,7 @@ test("init exits with 1 and suggests a recording when too few write routes succe
 });
 
 test.runIf(isFull)(
-  "init targets the program that a launcher forks, and handles its optional folders and tools",
+  "init configures the program that a launcher script forks, rather than the launcher",
   async () => {
     const { text, notes, writes } = await init(
       projectOf({

@@ -43,7 +43,7 @@ test("init ci creates a job for every system, policy and scenario file in the pr
   ]);
 });
 
-test("init ci pairs a scenario only with the systems that can load it", async () => {
+test("init ci assigns a scenario only to the systems that can load it", async () => {
   const cwd = project({ "counter.ts": "examples/counter.ts", "store.ts": "examples/my-system.ts" });
   writeFileSync(join(cwd, "web.mjs"), "");
   writeFileSync(

@@ -23,7 +23,7 @@ test.each<[JobFlags, string[], string[] | undefined, boolean]>([
   },
 );
 
-test("a resumed hunt leaves out the scenarios that were shipped after it began", async () => {
+test("a resumed long-running search leaves out the scenarios that were shipped after it began", async () => {
   const { jobs } = await prepareCampaign(context, { policy: ["abd"] }, [], { scenarios: ["calm"] });
   expect(jobs.map(({ scenario }) => scenario.name)).toEqual(["calm"]);
 });
@@ -49,7 +49,7 @@ test.each([{ monitors: "all" as const }, { invariant: "no-needless-waits" }])(
   },
 );
 
-test("a hunt resumed from an older release warns that it now checks fewer invariants", async () => {
+test("a long-running search resumed from an older release warns that it now checks fewer invariants", async () => {
   const cwd = emptyFolder();
   const words = "hunt calm --policy abd --for 100ms --workers 1".split(" ");
   const notice = "earlier runs also checked the cache's internals";

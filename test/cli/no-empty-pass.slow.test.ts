@@ -102,7 +102,7 @@ test("a campaign that tested nothing still fails after merge --baseline", async 
   expect(linesOf(stdout)[1]).toMatch(/^brief, missing: nothing was tested/);
 });
 
-test("a hunt without a time limit exits with 1 if the service never listens", async () => {
+test("a long-running search without a time limit exits with 1 if the service never listens", async () => {
   const cwd = project({ waiting: { WAITS_FOR: "documents" } });
   const { code, stdout } = await cli(["hunt", ...WORDS], { cwd });
   expect(code).toBe(1);

@@ -63,7 +63,7 @@ test('a plan has the same trace hash under the policy name "seed" and its new na
   expect(await hashOf({ ...loaded.value, policy: "naive" })).toBe(hashes[file]);
 });
 
-test('a study keeps the old policy name "seed", and accepts either name as its baseline', () => {
+test('a policy comparison that lists the policy by its old name "seed" accepts "seed" or "naive" as its baseline', () => {
   const study = "name: s\nstory: Why.\nscenario: { cluster: { machines: 3 } }\npolicies: [abd, seed]\n";
   expect(loadStudy(`${study}baseline: seed\n`, "s.yaml", knownNames)).toMatchObject({
     ok: true,

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { showStudyProgress } from "../../sim/cli/commands/study-progress.ts";
 import { createControl } from "../../sim/engine/threads/control.ts";
 
-test("study progress does not decrease while a worker's result is in transit", () => {
+test("a policy comparison's progress count does not decrease while a worker's result is in transit", () => {
   const control = createControl(1);
   const lines: string[] = [];
   const { onProgress, stop } = showStudyProgress({ control, slotCount: 1 }, (text) => lines.push(text));

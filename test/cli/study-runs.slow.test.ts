@@ -6,14 +6,14 @@ import { cli, emptyFolder } from "../support/cli.ts";
 const STUDY = "studies/sound-policies.yaml";
 const SEED = ["--policy", "naive", "--seed", "1"];
 
-test("replay reproduces a study's run from the study file, a seed and --under", async () => {
+test("replay reproduces one run of a policy comparison from its file, a seed and --under", async () => {
   const flags = [STUDY, ...SEED, "--under", "calm, partitions", "--log", "none"];
   const { code, stdout } = await cli(["replay", ...flags]);
   expect(stdout).toContain("linearizable");
   expect(code).toBe(0);
 });
 
-test("a missing or unknown --under condition for a study is rejected with a hint", async () => {
+test("replaying a policy comparison with a missing or unknown --under condition is rejected with a hint", async () => {
   const without = await cli(["replay", STUDY, ...SEED]);
   expect(without).toMatchObject({ code: 2, stdout: "" });
   expect(without.stderr).toBe(`${STUDY} is a study: add --under CONDITION, one of those in its report\n`);
@@ -24,7 +24,7 @@ test("a missing or unknown --under condition for a study is rejected with a hint
   );
 });
 
-test("--under selects a study's settings, and is optional if the study has only one condition", async () => {
+test("--under selects which setting of a policy comparison to replay, and is optional if there is only one", async () => {
   const cwd = emptyFolder();
   const study = "name: s\nstory: Why.\nscenario: { cluster: { machines: 3 } }\npolicies: [abd]\n";
   writeFileSync(join(cwd, "one.yaml"), study);
@@ -39,7 +39,7 @@ test("--under selects a study's settings, and is optional if the study has only 
   expect(none.stderr).toContain("add --under CONDITION");
 });
 
-test("a study excludes a policy whose runs do not finish, and exits with 1", async () => {
+test("a policy comparison excludes a policy whose runs do not finish, and exits with 1", async () => {
   const cwd = emptyFolder();
   const module = new URL("../../dist/bundle/index.js", import.meta.url).href;
   writeFileSync(

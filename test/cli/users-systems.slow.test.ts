@@ -106,13 +106,16 @@ test("a service that declares it survives disk-loss is tested with lost disks", 
 });
 
 describe("default scenario selection", () => {
-  test.runIf(isFull)('a user\'s system runs the scenario set "general", in run and in hunt', async () => {
-    const cwd = projectWith();
-    expect((await campaign(cwd, ...COUNTER, ...ONE_SEED)).scenarios.toSorted()).toEqual(general);
-    await cli(["hunt", ...COUNTER, "--for", "1s", "--workers", "1"], { cwd });
-    const { jobs = [] } = reportIn(cwd, "hunt/campaign.json").campaign;
-    expect(jobs.map(({ scenario }) => scenario).toSorted()).toEqual(general);
-  });
+  test.runIf(isFull)(
+    'a user\'s system gets the scenario set "general", both in a normal run and in a long-running search',
+    async () => {
+      const cwd = projectWith();
+      expect((await campaign(cwd, ...COUNTER, ...ONE_SEED)).scenarios.toSorted()).toEqual(general);
+      await cli(["hunt", ...COUNTER, "--for", "1s", "--workers", "1"], { cwd });
+      const { jobs = [] } = reportIn(cwd, "hunt/campaign.json").campaign;
+      expect(jobs.map(({ scenario }) => scenario).toSorted()).toEqual(general);
+    },
+  );
 
   test("a project runs its own scenarios, and can still name shipped ones", async () => {
     const cwd = projectWith({ "scenarios/mine.yaml": "name: mine\nstory: Mine.\n" });
@@ -135,7 +138,7 @@ test.each(["run", "hunt", "replay"])(
   },
 );
 
-test("a hunt counts runs that ended in an error separately", async () => {
+test("a long-running search counts runs that ended in an error separately", async () => {
   const cwd = projectWith({
     "broken.ts": `export const system = {
   summary: "draws no input",

@@ -38,7 +38,7 @@ test("the AWS SDK works against simulated S3 with default settings, and one of t
   ]);
 });
 
-test("S3 may have stored an object whose upload failed", async () => {
+test("simulated S3 sometimes stores an object although its upload returned an error", async () => {
   const { record, output } = await perform("troubled-objects");
   const keys = objectsOf(record, "minio").map(({ key }) => key);
   expect(kindsOf(output, keys)).toEqual(

@@ -172,7 +172,7 @@ describe.each([true, false])("a custom check on the command line (holds: %s)", (
     if (!holds) expect(stdout).toContain(message);
   });
 
-  test("makes a study recommend abd only if the study's bound is met", async () => {
+  test("makes a policy comparison recommend abd only if the check's limit is met", async () => {
     const { stdout, stderr } = await cli(["explore", "./study.json", "--workers", "1"], {
       cwd: project(holds),
     });

@@ -169,7 +169,7 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test("paxos: a compare-and-set costs as much as a set, or one round if the version differs", async () => {
+  test("paxos: a compare-and-set sends as many messages as a set, or half as many if the expected version is wrong", async () => {
     const { caches, count } = await calmCluster(byName("paxos"));
     expect(await count(async () => caches.get(owner)?.compareAndSet("k", null, 1))).toBe(8);
     expect(await count(async () => caches.get(owner)?.compareAndSet("k", null, 2))).toBe(4);

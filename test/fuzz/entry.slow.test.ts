@@ -31,7 +31,7 @@ describe("the name of a fuzzer", () => {
     expect(JSON.stringify(violations)).toContain("nobody leads (edge check takeovers)");
   });
 
-  test("may be omitted, and a fuzzer is then picked from the same default list as in earlier releases", async () => {
+  test("if omitted, is picked from the same default list as in earlier releases", async () => {
     expect(createHash("sha256").update(DEFAULT_EDGES.join()).digest("hex")).toMatch(/^cf21f7091014262f/);
     vi.spyOn(NAMED_FUZZERS, "late-giver").mockReturnValue("too late");
     expect(await runNamedFuzzer((count) => count - 1)).toBe("too late (edge check late-giver)");

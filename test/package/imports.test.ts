@@ -146,7 +146,7 @@ describe("the import structure", () => {
     expect(files.filter((file) => layerOf(file) === undefined)).toEqual([]);
   });
 
-  test("no file imports from a layer that its own layer may not depend on", () => {
+  test("every file imports only from the layers allowed for its own layer", () => {
     const wrong = [...imports].flatMap(([file, all]) => {
       const layer = layerOf(file) ?? "";
       const allowed = [layer, ...(MAY_IMPORT[layer] ?? [])];
@@ -169,7 +169,7 @@ describe("the import structure", () => {
   });
 });
 
-test("every entry point draws its plans through preparePlan", () => {
+test("only prepare-plan.ts imports the random plan generator", () => {
   const drawing = files.filter((file) => sourceOf(file).includes('draw/draw-plan.ts"'));
   expect(drawing).toEqual(["sim/engine/registry/prepare-plan.ts"]);
 });

@@ -38,7 +38,7 @@ const twice =
     })),
   });
 
-test("a drawn plan catches a set-if-absent that overwrites a value", async () => {
+test("a randomly generated test plan catches a set-if-absent that overwrites a value", async () => {
   const { violations } = (await replayOf(broken)).outcome;
   expect(violations).toMatchObject([{ summary: expect.stringContaining("expected no value and succeeded") }]);
   const correct = (await replayOf(repaired(broken))).outcome;

@@ -85,7 +85,7 @@ describe("updating an atom", () => {
     expect(watcher).not.toHaveBeenCalled();
   });
 
-  it("compares as Object.is does: NaN equals itself, 0 and -0 differ", () => {
+  it("detects changes as Object.is does, so NaN to NaN is none and 0 to -0 is one", () => {
     const atom = createAtom(Number.NaN, createControlledClock());
     atom.reset(Number.NaN);
     expect(atom.version()).toBe(0);

@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { runEffect } from "../src/index.ts";
 
 // Vitest fails the whole run for an unhandled rejection.
-it("a promise passed to a failed timeout() may reject later without an unhandled rejection", async () => {
+it("a promise passed to a failed timeout() causes no unhandled rejection when it rejects later", async () => {
   const clock = createControlledClock(0);
   const query = async () => {
     await Promise.resolve();

@@ -4,7 +4,7 @@ import { ProcessError, spawn, TimeoutError, type ProcessRef } from "../src/index
 import { counter, createGate, createHarness, getCount } from "./harness.ts";
 
 describe("a process", () => {
-  it("handles messages one at a time, in order, passing the returned state to the next", async () => {
+  it("runs its handler on one message at a time, in order, passing the returned state to the next", async () => {
     const { supervisor, clock } = createHarness();
     const order: number[] = [];
     let inHand = 0;
@@ -66,7 +66,7 @@ describe("a process", () => {
     expect(seen).toEqual([[1, "early"]]);
   });
 
-  it("never handles a message before send has returned", () => {
+  it("never runs its message handler before send has returned", () => {
     const { supervisor } = createHarness();
     let handled = false;
     const ref = supervisor.spawn(

@@ -73,7 +73,7 @@ describe("backup and restore", () => {
     await expect(runRestore(source, empty, "overwrite")).rejects.toThrow("no live values");
   });
 
-  test("a restore that skips deleted keys reports how many keys may have no value", async () => {
+  test("a restore that skips deleted keys reports the most keys that can be left without a value", async () => {
     const [{ file }, target] = [await backedUp(), await serve()];
     for (const key of ["k1", "k2"]) {
       await target.cache.set(key, "newer");

@@ -14,7 +14,7 @@ async function connect(): Promise<RawClient> {
   return client;
 }
 
-test("a transaction may have more commands than a function can have arguments", async () => {
+test("a transaction succeeds with more commands than a JavaScript function can take arguments", async () => {
   const client = await connect();
   // A main thread has room for about 120,000 of them, and that of the tests for four times as many.
   client.write(`CLIENT REPLY OFF\r\nMULTI\r\nCLIENT REPLY ON\r\n${"GET k\r\n".repeat(520_000)}EXEC\r\n`);
@@ -22,7 +22,7 @@ test("a transaction may have more commands than a function can have arguments", 
   expect(first.toString("latin1", 0, 19)).toBe("*520001\r\n+OK\r\n$-1\r\n");
 });
 
-test("a reply may be longer than a string can be", () => {
+test("a reply longer than JavaScript's maximum string length is written in full", () => {
   let sentBytes = 0;
   const writer: ReplyWriter = new ReplyWriter(() => (sentBytes += writer.take().length));
   const value = "v".repeat(16_000);
@@ -30,14 +30,14 @@ test("a reply may be longer than a string can be", () => {
   expect(sentBytes + writer.size).toBe("*34000\r\n".length + 34_000 * `$16000\r\n${value}\r\n`.length);
 });
 
-test("BITOP may have more keys than a function can have arguments", async () => {
+test("BITOP succeeds with more keys than a JavaScript function can take arguments", async () => {
   const client = await connect();
   await client.ask("SET", "k", "v");
   client.write(`*520003\r\n$5\r\nBITOP\r\n$2\r\nOR\r\n$1\r\nt\r\n${"$1\r\nk\r\n".repeat(520_000)}`);
   expect(await client.next()).toBe(":1\r\n");
 });
 
-test("BITFIELD may have more steps than a function can have arguments", () => {
+test("BITFIELD accepts more subcommands than a JavaScript function can take arguments", () => {
   // Without a client: the longest command is too much for a main thread, but not for that of the tests.
   const steps = Array.from({ length: 520_000 }, () => ["SET", "u1", "0", "0"]).flat();
   expect(() => BIT_FIELDS["BITFIELD"]?.plan(["BITFIELD", "k", ...steps], 0, () => 0)).not.toThrow();

@@ -185,7 +185,7 @@ const round = fc.record({
 
 describe("a cluster whose replicas evict", () => {
   testProperty([fc.array(round, { minLength: 3, maxLength: 8 })], { numRuns: 40 })(
-    "may miss a key, but never returns an overwritten value",
+    "returns either a miss or the newest value, never an overwritten one",
     async (rounds) => {
       const cluster = createCluster(3, { eviction: "lru", limits: { recordsMax: 1 }, latencyMs: 1 });
       const newest = new Map<string, number>();

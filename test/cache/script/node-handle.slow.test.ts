@@ -32,7 +32,7 @@ async function application(cache: Cache): Promise<unknown[]> {
 }
 
 test.each(["abd", "paxos", "multi-paxos"])(
-  "%s: a simulated node handles arguments and async context like a real cache",
+  "%s: application code gets the same results from a simulated node as from a real cache",
   async (policy) => {
     const cache = createCache();
     const real = await application(cache).finally(() => cache.stop());

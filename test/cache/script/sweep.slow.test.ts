@@ -35,7 +35,7 @@ async function outcomeOf(sim: Sim, write: () => Promise<unknown>, read: () => un
   return (await read()) === undefined ? "no effect" : "lost response";
 }
 
-describe("the fault sweep over a script's calls", () => {
+describe("systematic fault injection into a test script's calls", () => {
   test.each([
     ["partition-heal", ["ok", "no effect", "lost response", "late", "late"], "3 of 3", "partition"],
     ["crash-restart", ["ok", "no effect", "lost response"], "2 of 3", "crash"],
@@ -102,7 +102,7 @@ describe("the fault sweep over a script's calls", () => {
     ]);
   });
 
-  test("prints a warning, without calling onUnchecked, if the scenario has no fault that can delay a call", async () => {
+  test("prints a warning if the scenario has no fault that can delay a call", async () => {
     const options = { ...QUICK, scenario: "crash-restart" };
     const script = (sim: Sim) =>
       sim

@@ -412,7 +412,7 @@ test.each([0, 1])(
   },
 );
 
-test("a transaction may watch several keys, and aborts if one of them changes", async () => {
+test("a transaction that watches several keys aborts if one of them changes", async () => {
   const { connect } = await start();
   const [client, other] = [await connect(2), await connect(3)];
   await cluster.await(client("MSET a 1 b 1", "WATCH a b"));

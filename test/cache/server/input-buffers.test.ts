@@ -149,7 +149,7 @@ test("stalled uploads are disconnected before a larger upload that is making pro
   expect(stalled.filter(({ isDestroyed }) => isDestroyed).length).toBeGreaterThan(1);
 });
 
-test("a single client may exceed the input buffer limit for as long as its upload takes", async () => {
+test("a lone client's slow upload succeeds although it exceeds the input buffer limit", async () => {
   const { connect, pass } = await start();
   const client = connect(unfinished(900_000));
   await pass(10_000);

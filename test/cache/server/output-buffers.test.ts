@@ -133,7 +133,7 @@ test("output buffers share equal values, and keep values that differ in one byte
   expect(server.outputBytes).toBe(0);
 });
 
-test("a single reply may exceed the output limit, and is sent whole to a half-closed client", async () => {
+test("a single reply larger than the output limit is sent whole to a half-closed client", async () => {
   const { connect } = await start(1000);
   const socket = await connect(["ECHO", valueOf(0)]);
   socket.handlers?.onEnd?.();

@@ -35,7 +35,7 @@ describe("a Lua script", () => {
     ["ARGV[1]:find('%d+')", `${"a".repeat(20_000)}12`, 20_001],
     ["ARGV[1]:gmatch('[^,]+')()", "a,".repeat(10_000), "a"],
     ["#(ARGV[1]:gsub('%s+', ''))", "a ".repeat(10_000), 10_000],
-  ])("may use a backtracking pattern that finishes quickly on its input: %s", (search, text, expected) => {
+  ])("completes a backtracking pattern match that is quick on its input: %s", (search, text, expected) => {
     expect(run(`return ${search}`, [text])).toBe(expected);
   });
 
@@ -43,7 +43,7 @@ describe("a Lua script", () => {
     ["%-", "a-b"],
     ["%%-%0%.", "a%- .b"],
     ["%", "a\0b"],
-  ])("may escape any character in a replacement, as with Redis: %s", (by, expected) => {
+  ])("accepts any escaped character in a gsub replacement, as Redis does: %s", (by, expected) => {
     expect(run("return (('a b'):gsub(' ', ARGV[1]))", [by])).toBe(expected);
   });
 
@@ -63,11 +63,11 @@ describe("a Lua script", () => {
     ["table.move({ 1, 2, 3 }, 1, 3, 2)", [1, 1, 2, 3]],
     ["table.move({ 1, 2 }, 1, 2, 2, { 9 })", [9, 1, 2]],
     ["string.pack('>I2c3z', 0x4142, 'c', 'de')", "ABc\0\0de\0"],
-  ])("may use Lua 5.3 library functions: %s", (source, expected) => {
+  ])("can call Lua 5.3 library functions: %s", (source, expected) => {
     expect(run(`return ${source}`)).toEqual(expected);
   });
 
-  test("may return nested tables, but not a cyclic table", () => {
+  test("can return nested tables, but throws when it returns a cyclic table", () => {
     expect(() => run("local t = 1 for _ = 1, 15 do t = { map = { a = t } } end return t")).not.toThrow();
     expect(() => run("local t = {} t[1] = t return t")).toThrow("reached lua stack limit");
   });
@@ -129,7 +129,7 @@ describe("numbers in Lua scripts", () => {
     ["tonumber('1700000000123', 10)", 1_700_000_000_123],
     ["tonumber('-1.5', 10) * 2", -3],
     ["tonumber('12', 2)", null],
-  ])("may have more than 32 bits in any base: %s", (source, expected) => {
+  ])("are parsed with more than 32 bits in any base: %s", (source, expected) => {
     expect(run(`return ${source}`)).toBe(expected);
   });
 

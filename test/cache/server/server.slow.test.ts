@@ -381,7 +381,7 @@ test("a script loaded on one node can be called on any other, until SCRIPT FLUSH
   expect(await one.ask("EVALSHA", name, "0")).toMatch(/^-NOSCRIPT/);
 });
 
-test("a script may call PING", async () => {
+test("a Lua script that calls PING gets its reply", async () => {
   await start();
   const client = await connect();
   const source = "return { redis.call('PING'), redis.call('ping', 'a'), redis.pcall('PING', 'a', 'b') }";

@@ -46,7 +46,7 @@ function afterChange(plan: Partial<Plan>, members: readonly string[], silent: st
   return watch;
 }
 
-test("a removed node may stay on standby only under multi-paxos, and only if it was unreachable when it was replaced", () => {
+test("a removed node is expected to stay on standby only under multi-paxos, and only if it was replaced while unreachable", () => {
   const swapped = ["n1", "n2", "s1"];
   const standbys = (policy: string, silent: string, members = swapped, last = members) =>
     afterChange({ policy }, members, silent).standbysBeside(last);

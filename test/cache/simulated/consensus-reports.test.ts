@@ -99,7 +99,7 @@ test("a commit report with a Map as entry, or an election with a NaN term, throw
     expect(() => hooksOf("n1").elected?.({ term: NaN })).toThrow("needs a number as term");
   }));
 
-test("commits-agree counts how many commits it compared, and quotes the part where two long entries differ", () => {
+test("the check that nodes commit the same entries quotes only the differing part of two long entries", () => {
   const ledger = new ClaimLedger();
   for (const [atMs, machine] of ["n1", "n1", "n2", "n3", "n4"].entries()) {
     const value = JSON.stringify("x".repeat(1000) + machine);

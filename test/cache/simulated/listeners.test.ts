@@ -23,7 +23,7 @@ async function problemsOf(policy: string, heard: (change: KeyChange) => KeyChang
 }
 
 test.each(soundPolicies)(
-  "under %s, a change notification with an outdated version is a violation unless the policy may repeat writes",
+  "under %s, a change notification with an outdated version is a violation, except for policies that can apply a write twice",
   async (policy) => {
     expect(await problemsOf(policy, (change) => [older(change), change])).toEqual(
       REPEATING.includes(policy) ? [] : [expect.stringContaining('"a" has the version')],

@@ -189,7 +189,7 @@ describe("the write order monitor", () => {
     [1000, null],
     [315_360_000_000, 'a load that had found nothing replaced 3.n1@1 of "k"'],
   ])(
-    "lets a load replace a write whose relative TTL ends at %d ms only if it may have expired",
+    "lets a load replace a write whose relative TTL ends at %d ms only if that write could have expired",
     (expireAtMs, problem) => {
       const [view, written] = [viewOf([]), record(3, { expireAtMs })];
       const order = createWriteOrder(view, { ...times, isRelative: true });

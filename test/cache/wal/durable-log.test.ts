@@ -149,7 +149,7 @@ test("a corrupted truncation entry does not bring the truncated entries back", a
   expect([node.log.slice(), node.hasForgotten]).toEqual([[], true]);
 });
 
-test("dropping log entries may use the disk space reserved for deletions, but appending may not", async () => {
+test("dropping log entries uses the disk space reserved for deletions, but appending does not", async () => {
   const disk = new FakeDisk();
   const { log } = await open(disk);
   const append = vi.spyOn(disk as Disk, "append");

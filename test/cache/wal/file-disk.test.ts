@@ -261,7 +261,7 @@ describe("the file-backed disk", () => {
     for (const disk of disks) await disk.close();
   });
 
-  test("may be closed twice, and rejects appends and syncs afterwards", async () => {
+  test("tolerates being closed twice, and rejects appends and syncs afterwards", async () => {
     const disk = createFileDisk(newFolder());
     const appended = disk.append(bytes("x"));
     await Promise.all([disk.close(), disk.close()]);

@@ -6,7 +6,7 @@ import { createDurableCluster, type DurableCluster } from "./durable-cluster.ts"
 let cluster: DurableCluster;
 afterEach(() => cluster.stop());
 
-test("a primary completes 40 concurrent writes of new keys although it may track only four keys at a time", async () => {
+test("a primary limited to tracking four keys at a time still completes 40 concurrent writes of new keys", async () => {
   cluster = createDurableCluster(3, {
     policy: policyNamed("async-primary"),
     hooks: { ...NO_HOOKS, sizes: { ledKeys: 4 } },

@@ -16,7 +16,7 @@ function findingsAfterSkipping(why: string) {
   } as unknown as CampaignDocument);
 }
 
-test("a finding is replayed from its saved plan if the survey left out routes, because its seed may name another pair", () => {
+test("a finding's replay command uses its saved plan instead of its seed if some routes were never probed", () => {
   const findings = findingsAfterSkipping(UNSURVEYED);
   expect(findings.map((finding) => findingCommand(finding, "races"))).toEqual(
     groupFindings(findings).map(({ id }) => `npx cache-sim replay reports/findings/${id}.plan.json`),

@@ -36,7 +36,7 @@ describe("seed batches", () => {
     expect(first).toEqual({ jobIndex: 0, seeds: { first: 0, last: 99 } });
   });
 
-  test("of a race search put the likeliest request pairs first, and split the rest into blocks of 16", () => {
+  test("of a race search put the likeliest races first, and split the rest into blocks of 16", () => {
     const seeds = { first: 1, last: 40 };
     const trials = { pairs: Array.from({ length: 40 }, () => ({})), firstCount: 3 };
     const jobs = [{ seeds, trials } as unknown as Job];

@@ -82,7 +82,7 @@ describe("a campaign", () => {
     expect(verdictOf(findingsOf(report, expectedViolations(registry, false)))).toBe("failed");
   });
 
-  test("reports nondeterminism when a rerun of a seed differs", async () => {
+  test("reports nondeterminism when a rerun of a seed behaves differently from its first run", async () => {
     const report = await campaign(["moody"], { seeds: { first: 1, last: 100 } });
     const [row] = report.rows;
     expect(row?.tally.rerunCount).toBe(3);

@@ -115,7 +115,7 @@ describe("groupFindings", () => {
 });
 
 describe("the identity that matches a finding with a baseline", () => {
-  test("differs by counterexample shape, so that a known failure hides no new one", () => {
+  test("depends on the counterexample's operations, so that an already reported failure hides no new one", () => {
     expect(findingIdentity(finding({ shape: ["set ok"] }))).not.toBe(findingIdentity(finding({})));
   });
 
@@ -173,7 +173,7 @@ describe("errors in a tally", () => {
   });
 });
 
-describe("findings of race and fault trials", () => {
+describe("findings of the race and partial-failure searches", () => {
   const operations = [{ kind: "call", f: "POST /a", result: "ok" } as Violation["operations"][number]];
   const race = (cause: string, formerCause?: string): Finding =>
     finding({
@@ -217,7 +217,7 @@ describe("findings of race and fault trials", () => {
     [["POST /a ok"], true],
     [["POST /b ok"], false],
   ])(
-    "whether a baseline with %j already knows a lost update of columns a.m and a.n by POST /a is %s",
+    "with a baseline that lists %j, a lost update of columns a.m and a.n by POST /a counts as already reported: %s",
     (shapes, expected) => {
       expect(isKnownIn(baseline(...shapes), race("lost-update: a.m, a.n"))).toBe(expected);
     },

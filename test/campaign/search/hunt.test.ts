@@ -14,7 +14,7 @@ function huntOf(policies: readonly string[], earlier: HuntOptions["earlier"] = n
   return createHunt({ jobs, isStrict: false, isExpected, shard: { index: 1, count: 1 }, earlier });
 }
 
-test("a round of hunt stops at the first new violation, and the next round does not stop for it again", async () => {
+test("a round of the long-running search stops at a new violation, but not at one that it has already found", async () => {
   const hunt = huntOf(["promising"]);
   await hunt.round({ ...round, timeBudgetMs: 60_000 });
   const { rows, seeds } = hunt.report();

@@ -165,7 +165,7 @@ test("a seed that fails only with the code change leaves the verdict undecided u
   expect(results.map((parts) => summaryVerdict([now], [before], parts))).toEqual([UNDECIDED, PASSED, FAILED]);
 });
 
-test("a known failure in 84 of 120 runs needs more runs to rule out a second bug, unlike one in 10 of 120", () => {
+test("a failure that the base build also has needs extra runs only if it is frequent enough to hide a second bug", () => {
   const needsRuns = (runs: number, failed: number): boolean[] =>
     judgeFailures(report(altered(runs, failed)), report(row(runs, [lost(failed)])), noExtraRuns()).map(
       (each) => each.needsRuns,
@@ -207,7 +207,7 @@ test.each([
   },
 );
 
-test("a known failure gets no more seeds once another failure is clearly new", () => {
+test("a failure that the base build also has gets no extra runs once another failure is clearly new", () => {
   const unsettled = (count: number): string[] => {
     const now = report(row(20, [lost(7)]), row(20, [lost(count, { name: "no-races" })], "quiet"));
     const judged = judgeFailures(now, report(row(20, [lost(4)]), row(20, [], "quiet")), noExtraRuns());
@@ -231,7 +231,7 @@ test("against the base's 4 failures in 20 runs, 7 failures need more seeds to ju
   expect(judged.map(({ needsRuns }) => needsRuns)).toEqual([false, true, false]);
 });
 
-test("against a base build's 85% availability, 84% is a known failure of a 90% limit and 40% is a worse one", () => {
+test("when the base build already misses an availability limit, a slight drop counts as the same failure and a large drop as worse", () => {
   const counts = {
     measuredCount: 20,
     beyondCount: 20,

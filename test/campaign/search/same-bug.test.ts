@@ -41,7 +41,7 @@ const died = (scenario: string, error: string): Finding =>
     ? findingOf(scenario, "all-or-none", { error })
     : findingOf(scenario, "no-unhandled-rejection", { error, line: 9 });
 
-test("a crash found by both a trial and a random scenario is one finding, with the trial's ID", () => {
+test("a crash found by both the partial-failure search and a random scenario is one finding, with the search's ID", () => {
   const trial = died("partial-failures", "Error: read ECONNRESET 10.0.0.3");
   const random = died("resets", "Error: read ECONNRESET 10.0.0.4");
   expect(scenariosOf(random, trial)).toEqual(["resets partial-failures"]);

@@ -51,7 +51,7 @@ test("does not report a lost write for a read that starts before the cluster has
   expect(check("c1 set a 0..1", "c2 get - 999.999..1001")).toEqual([]);
 });
 
-test("a write that is not acknowledged may be lost, and may take effect late", () => {
+test("accepts an unacknowledged write that is lost or takes effect late", () => {
   expect(check("c1 set a 0..1?", "c2 get - 1000..1001")).toEqual([]);
   expect(check("c1 set a 0..1!", "c2 get - 1000..1001")).toEqual([]);
   expect(check("c1 set a 0..1?", "c1 set b 2..3", "c2 get a 1000..1001")).toEqual([]);
@@ -86,7 +86,7 @@ describe("an expiry explains a missing write", () => {
     expect(check("c1 set a 0..1 ttl=1001.001", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);
   });
 
-  test("if a write with a TTL may have overwritten it, but not if that write came earlier", () => {
+  test("if a concurrent write with a TTL could have overwritten it, but not if that write came earlier", () => {
     expect(check("c1 set a 0..9", "c2 set b 0..9 ttl=50", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c2 set b 0..1? ttl=50", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual([]);
     expect(check("c2 set b 0..1 ttl=50", "c1 set a 2..3", "c3 get - 1000..1001")).toEqual(["c1#1", "c3#1"]);

@@ -21,7 +21,7 @@ test("reports a near-cache read of a value that was replaced longer ago than the
   expect(problemsOf(near("a", 100), "c1 set a 0..1", "c2 set b 2..3")).toEqual([]);
 });
 
-test("allows a near-cache read of an indeterminate write, which may have taken effect late", () => {
+test("accepts a near-cache read of a write with an unknown outcome, since that write could have taken effect late", () => {
   expect(problemsOf(near("a", 900), "c1 set a 0..1?", "c2 set b 2..3")).toEqual([]);
 });
 

@@ -70,7 +70,7 @@ describe("checking a history", () => {
     ]);
   });
 
-  test("notes when a number and a string with the same digits may have been confused", async () => {
+  test("adds a hint when a number was written and a string with the same digits was read, or the reverse", async () => {
     const note = async (...lines: Line[]) => (await check(jsonl(...lines))).findings[0]?.notes.at(-1);
     expect(await note(write(3), read("3"))).toMatch(/^The number 3 was given and the text "3" returned/);
     expect(await note(write("3"), read(3))).toMatch(/^The number 3 was returned and the text "3" given/);
@@ -99,7 +99,7 @@ describe("checking a history", () => {
     expect((await expiring(50)).verdict).toBe("violation");
   });
 
-  test("a compare-and-set may find nothing after an eviction", async () => {
+  test("a value that vanishes between two compare-and-sets is accepted only if evictions are allowed", async () => {
     const twice = jsonl(add(1), read(null), add(2), read(2));
     expect((await check(twice)).verdict).toBe("violation");
     expect((await check(twice, { misses: "evictable" })).verdict).toBe("linearizable");

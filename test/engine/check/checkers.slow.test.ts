@@ -114,7 +114,7 @@ test(`with clock skew, the checker has no false alarm and almost no miss in ${CA
   expect(counts.overlooked).toBeLessThanOrEqual(CASES / 3000);
 });
 
-test(`the checker agrees with brute force on ${CASES} histories when misses may be evictions or are ignored`, () => {
+test(`the checker agrees with brute force on ${CASES} histories when misses count as possible evictions or are ignored`, () => {
   fc.assert(
     fc.property(fc.oneof(garbage(expiring), damaged(expiring)), (history) => {
       expect(holds(evictable, history)).toBe(isLinearizable(history, "evictable"));

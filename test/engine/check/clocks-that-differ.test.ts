@@ -18,7 +18,7 @@ describe("with relative TTLs, a miss", () => {
     return linearizable.check({ ...run, plan: { ...run.plan, cluster }, expiryAllowanceUs: 10_000 }).length;
   };
 
-  test("may be early by the message delay, regardless of wall clock skew", () => {
+  test("is accepted up to one message delay before the expiry, regardless of wall clock skew", () => {
     expect(relative(["c1 set a 0..2 ttl=100", "c2 get - 88..90"])).toBe(0);
     expect(relative(["c1 set a 0..2 ttl=100", "c2 get - 88..89.999"])).toBe(1);
   });
@@ -32,7 +32,7 @@ describe("with clock skew, a miss", () => {
     expect(check(linearizable, [set, "c2 get - 88..89.999"])).toEqual(["c1#1", "c2#1"]);
   });
 
-  test("may alternate with hits around the expiry time", () => {
+  test("is accepted between hits around the expiry time", () => {
     const lines = [
       "c2 get a 91..92",
       "c3 get - 93..94",
@@ -64,13 +64,13 @@ describe("with clock skew, a miss", () => {
   });
 });
 
-test("a write does not count as lost if it may have expired on a skewed clock", () => {
+test("a missing write is not reported as lost if clock skew could explain its expiry", () => {
   const lines = (endMs: number) => ["c1 set a 0..1 ttl=1000", `c2 get - 980..${endMs}`];
   expect(check(acknowledgedWritesSurvive, lines(990), { settleMs: 900 })).toEqual([]);
   expect(check(acknowledgedWritesSurvive, lines(989), { settleMs: 900 })).toEqual(["c1#1", "c2#1"]);
 });
 
-test("replicas may differ if the value may have expired on a skewed clock", () => {
+test("replicas that disagree about a value are accepted if clock skew could explain its expiry", () => {
   const machine = (name: string, isHolding: boolean) => ({
     machine: name,
     incarnation: 1,

@@ -56,7 +56,7 @@ describe("the invariant that checks a node's health status for a peer", () => {
     expect(healthFollowsHistory.check({ ...run, health: [notes] })).toHaveLength(1);
   });
 
-  test("allows the status to reset if the peer may have been removed from the cluster", () => {
+  test("accepts a reset of the status if the test plan removes that peer from the cluster", () => {
     const notes = life([
       ["-", "degraded", null],
       [4, "healthy", 4],

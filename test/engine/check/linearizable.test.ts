@@ -111,12 +111,12 @@ describe("linearizability of a register with unique values", () => {
 });
 
 describe("operations that meet at one instant count as concurrent", () => {
-  test("a read that begins when the overwriting write ends may still be before it", () => {
+  test("a read of the old value is accepted if it begins exactly when the overwriting write ends", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 3..4")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 set b 2..3", "c2 get a 3.001..4")).not.toEqual([]);
   });
 
-  test("the old and the new value may both be read at the same instant", () => {
+  test("reads of both the old and the new value at the same instant are accepted", () => {
     expect(
       check("c1 set a 0..1", "c2 set b 0..5", "c3 get a 3..4", "c4 get b 2..3", "c3 get b 6..7"),
     ).toEqual([]);
@@ -128,7 +128,7 @@ describe("operations that meet at one instant count as concurrent", () => {
     ).toEqual([]);
   });
 
-  test("a read that starts exactly when the first write ends may still miss", () => {
+  test("a miss is accepted for a read that starts exactly when the first write ends", () => {
     expect(check("c1 set a 2..3", "c2 get - 3..4")).toEqual([]);
     expect(check("c1 set a 2..3", "c2 get - 3.001..4")).toEqual(["c1#1", "c2#1"]);
   });
@@ -146,7 +146,7 @@ describe("failed and indeterminate operations", () => {
     expect(violations[0]?.summary).toContain("though set c1#1 on n1 (0.000 to 1.000 ms) failed to write it");
   });
 
-  test("an indeterminate write may take effect never, or long after its client gave up", () => {
+  test("a write with an unknown outcome is accepted whether it takes effect never or long after its client gave up", () => {
     expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get a 9..10")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 set b 2..3?", "c2 get a 9..10", "c2 get b 11..12")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 set b 2..", "c2 get a 9..10", "c2 get b 11..12")).toEqual([]);
@@ -177,7 +177,7 @@ describe("a delete", () => {
     expect(violations[0]?.summary).toContain("then delete c1#2 removed it, yet get c2#1");
   });
 
-  test("that is indeterminate may take effect later, or never", () => {
+  test("with an unknown outcome is accepted whether it takes effect later or never", () => {
     expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get a 4..5", "c2 get - 6..7")).toEqual([]);
     expect(check("c1 set a 0..1", "c1 delete 2..3?", "c2 get a 4..5", "c2 get a 6..7")).toEqual([]);
   });
@@ -267,7 +267,7 @@ describe("expiry", () => {
     expect(check("c1 set a 0..3 ttl=5", "c3 set b 2..4", "c2 get - 10..11")).toEqual([]);
   });
 
-  test("of an indeterminate write that may have come last explains the miss", () => {
+  test("of a write with an unknown outcome explains a later miss, since that write could have come last", () => {
     expect(check("c1 set a 0..1? ttl=5", "c1 set b 2..3", "c2 get - 10..11")).toEqual([]);
   });
 

@@ -243,7 +243,7 @@ test.each([
   ["set", ["insert 1", "read -> [1]"]],
   ["queue", ["enqueue 1"]],
   ["lock", ["acquire"]],
-])("the model %s is guessed from %s", (model, lines) => {
+])("the data type %s is inferred from the operations %s", (model, lines) => {
   expect(guessed(lines)).toBe(model);
 });
 

@@ -53,7 +53,7 @@ describe("compareAndSet", () => {
     expect(violationsOf(noExpiredHit, "c1 set a 0..1 ttl=10", replacing)).toHaveLength(1);
   });
 
-  test("an indeterminate one may have taken effect or not, unless its value was read", () => {
+  test("with an unknown outcome is accepted as applied or not, until a read returns its value", () => {
     const open = ["c1 set a 0..1", "c1 compareAndSet b 2..5? expects=a"];
     expect(summaryOf(...open, "c2 get a 8..9")).toEqual([]);
     expect(summaryOf(...open, "c2 get b 8..9")).toEqual([]);
@@ -116,7 +116,7 @@ describe("touch", () => {
     expect(survive).toHaveLength(1);
   });
 
-  test("that is indeterminate may or may not have extended the TTL", () => {
+  test("with an unknown outcome is accepted whether or not it extended the TTL", () => {
     const open = ["c1 set a 0..1 ttl=10", "c2 touch 4..5? ttl=30"];
     for (const answer of ["a", "-"]) {
       expect(summaryOf(...open, `c3 get ${answer} 20..21`)).toEqual([]);
@@ -128,14 +128,14 @@ describe("touch", () => {
     ).toHaveLength(1);
   });
 
-  test("that is concurrent with a set may have extended either value", () => {
+  test("that is concurrent with a set is accepted as extending either the old or the new value", () => {
     const two = ["c1 set a 0..1 ttl=10", "c4 set b 2..6", "c2 touch 4..5 ttl=30"];
     expect(summaryOf(...two, "c3 get b 8..9", "c5 get - 20..21")).toHaveLength(1);
     const other = ["c1 set a 0..1 ttl=10", "c4 set b 2..6 ttl=10", "c2 touch 4..5 ttl=30"];
     expect(summaryOf(...other, "c3 get b 8..9", "c5 get - 20..21")).toEqual([]);
   });
 
-  test("that is concurrent with another touch may be overridden by it", () => {
+  test("that is concurrent with another touch is accepted as overridden by that touch", () => {
     const two = ["c1 set a 0..1 ttl=10", "c2 touch 4..6 ttl=30", "c4 touch 5..7 ttl=8"];
     expect(summaryOf(...two, "c3 get - 16..17")).toEqual([]);
     const inTurn = ["c1 set a 0..1 ttl=10", "c2 touch 4..5 ttl=30", "c4 touch 6..7 ttl=8"];
@@ -195,7 +195,7 @@ describe("getOrLoad", () => {
     expect(summaryOf("c1 set a 0..1", "c2 getOrLoad c 4..9", "c1 get a 10..11")).toHaveLength(1);
   });
 
-  test("whose loaded value may not have been stored counts as an indeterminate write", () => {
+  test("that is not known to have stored its loaded value counts as a write with an unknown outcome", () => {
     const loaded = "c2 getOrLoad c 4..9 loaded=unstored";
     for (const answer of ["a", "c"])
       expect(summaryOf("c1 set a 0..1", loaded, `c1 get ${answer} 10..11`)).toEqual([]);

@@ -91,7 +91,7 @@ describe("a value read from a near cache", () => {
     expect(noExpiredHit.check(record([...history("c1 set a 0..10 ttl=100"), readAt(111, "a")]))).toEqual([]);
   });
 
-  test("may be served longer if its machine's clock runs slow", () => {
+  test("is accepted for longer past its TTL if its machine's clock runs slow", () => {
     const ownTimeUs = (_machine: string, fromUs: number, untilUs: number) => 0.9 * (untilUs - fromUs);
     expect(check(readAt(120, "a"), { ownTimeUs })).toEqual([]);
     expect(check(readAt(122, "a"), { ownTimeUs })).toHaveLength(1);

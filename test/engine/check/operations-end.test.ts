@@ -6,7 +6,7 @@ function check(lines: readonly string[], parts: RecordParts = {}) {
   return operationsEnd.check(record(history(...lines), { settleMs: 5000, endMs: 10_000, ...parts }));
 }
 
-describe("operations-end, before the settling time", () => {
+describe("the check that operations finish, before the cluster must have recovered,", () => {
   test("accepts any result that arrives in time", () => {
     const lines = ["c1 set a 0..500", "c2 get - 0..500?", "c3 get - 0..500!", "c4 get - 0..550 error=late"];
     expect(check(lines)).toEqual([]);
@@ -92,7 +92,7 @@ describe("operations-end, before the settling time", () => {
   });
 });
 
-describe("operations-end, after the settling time", () => {
+describe("the check that operations finish, once the cluster must have recovered,", () => {
   test("reports failed and indeterminate operations", () => {
     expect(check(["c1 set a 5000..5001", "c2 get a 5002..5003"])).toEqual([]);
     const violations = check(["c1 set a 4999..5001?", "c2 set b 5000..5001?", "c3 get - 5000..5001!"]);

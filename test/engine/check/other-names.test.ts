@@ -56,7 +56,7 @@ describe("alternative field names in a history", () => {
     });
   });
 
-  test("field names may be strings in EDN, and may start with a colon in JSON", async () => {
+  test("field names given as strings in EDN, or with a leading colon in JSON, are recognized", async () => {
     const text = sequence("write 1", "read -> 9");
     expect(await check(text.replaceAll(/:(process|type|f|value) /g, '"$1" '))).toMatchObject({
       verdict: "violation",

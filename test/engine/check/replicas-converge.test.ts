@@ -92,7 +92,7 @@ test("ignores machines that are down or are not replicas of the key", () => {
   expect(check(["n1", "n3"], machine("n1", "k=a"), machine("n2", "k=b"), machine("n3", "k=a"))).toEqual([]);
 });
 
-test("treats a value that may have expired as absent", () => {
+test("the convergence check treats a possibly expired value as absent", () => {
   expect(check(OWNERS, machine("n1", "k=old"), machine("n2"), machine("n3", "k=old"))).toEqual([]);
   expect(check(null, machine("n1", "k=old"), machine("n2", "k=a"))).toEqual([]);
   expect(check(OWNERS, machine("n1", "k=old"), machine("n2", "k=a"), machine("n3"))[0]?.summary).toBe(
@@ -143,7 +143,7 @@ test("allows one replica to keep a tombstone for an expired value, but not for a
   expect(outcomeOf("c1 set a 0..1 ttl=100", "c2 delete 2..3")).toHaveLength(1);
 });
 
-test("a full machine may lack a key, but may not hold another value", () => {
+test("the convergence check accepts a missing key on a full machine, but reports a different value", () => {
   const others = [machine("n1", "k=a"), machine("n2", "k=a")];
   expect(check(OWNERS, ...others, { ...machine("n3"), isFull: true })).toEqual([]);
   expect(check(OWNERS, ...others, { ...machine("n3", "k=b"), isFull: true })).toHaveLength(1);

@@ -56,9 +56,12 @@ describe("replication-factor", () => {
     [["c1 set a 0..1 ttl=500"]],
     [["c1 set b 0..2 ttl=500", "c2 set a 1..3"]],
     [["c1 get - 0..1"]],
-  ])("does not report a missing replica of a key that may be deleted, expired or unwritten: %s", (lines) => {
-    expect(check(lines, twoOnly, { endMs: 1000 })).toBe(0);
-  });
+  ])(
+    "does not report a missing replica of a key that is possibly deleted, expired or unwritten: %s",
+    (lines) => {
+      expect(check(lines, twoOnly, { endMs: 1000 })).toBe(0);
+    },
+  );
 
   test.each([
     [["c2 delete 0..1", "c1 set a 2..3"]],

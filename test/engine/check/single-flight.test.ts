@@ -36,7 +36,7 @@ test("accepts loads that are sequential, on different machines or for different 
   expect(violationsWith(OVERLAPPING, "c1 getOrLoad a 0..30", "c2 getOrLoad b 5..40 key=k2")).toEqual([]);
 });
 
-test("allows a second load if a concurrent operation may have changed the key", () => {
+test("allows a second load if a concurrent operation could have changed the key", () => {
   for (const change of [
     "c3 set x 3..4",
     "c3 delete 9..50",

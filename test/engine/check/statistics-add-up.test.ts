@@ -70,7 +70,7 @@ describe("a node's counter, compared with its clients' results,", () => {
     { name: "its client gave up", line: "c3 get - 10..560? error=deadline" },
     { name: "its machine crashed", line: "c3 get - 10..20? error=crashed" },
     { name: "the run ended", line: "c3 get - 10.." },
-  ])("may or may not include an operation that got no response because $name", ({ line }) => {
+  ])("is accepted with or without an operation that got no response because $name", ({ line }) => {
     expect(summaries([life([hits(1)])], ...operations, line)).toEqual([]);
     expect(summaries([life([hits(2)])], ...operations, line)).toEqual([]);
     expect(summaries([life([hits(3)])], ...operations, line)).toHaveLength(1);

@@ -20,11 +20,11 @@ test.each([
   ["a getOrLoad", ["c1 set a 0..1", "c2 getOrLoad b 2..3", "c2 get b 5001..5002"]],
   ["a touch", ["c1 set a 0..1", "c2 touch 2..3 found=-", "c2 get - 5001..5002"]],
   ["a compareAndSet", ["c1 set a 0..1", "c2 compareAndSet b 2..3 expects=a found=-", "c2 get - 5001..5002"]],
-])("with eviction enabled, %s may miss after a write", (_, lines) => {
+])("with eviction enabled, a miss by %s after a write is not a violation", (_, lines) => {
   expect(broken(EVICTING, ...lines)).toEqual([]);
 });
 
-test("a set may end as indeterminate after recovery only under the quorum policy with full stores", () => {
+test("after recovery, a set with an unknown outcome is accepted only under the quorum policy with full stores", () => {
   const operationsEnd = invariants.find(({ name }) => name === "operations-end");
   const mayBeUnclear = (plan: ReturnType<typeof cachePlan>, operation: string): boolean => {
     const lines = history(`c1 ${operation} 5001..5002? error=indeterminate due=6001`);
@@ -49,7 +49,7 @@ test("with eviction enabled, a stale read is still a violation", () => {
   expect(broken(EVICTING, ...lines)).toEqual(JUDGED);
 });
 
-test("a final read may fail only if a full replica keeps it from completing an interrupted write of its key", () => {
+test("a failed final read is excused only if a full replica keeps it from completing an interrupted write of its key", () => {
   const operationsEnd = defined(invariants.find(({ name }) => name === "operations-end"));
   function mayFail(write: string, full: string, read = "c2 get - 5001..5002! error=unavailable"): boolean {
     const machines = [

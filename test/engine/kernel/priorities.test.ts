@@ -85,7 +85,7 @@ test("at PCT depth 1, a link's delay is constant over time and unaffected by add
   expect(chains.map((chain) => delayOf(larger, chain))).toEqual(before);
 });
 
-test("the PCT scheduler draws message losses exactly as the ordinary seeded scheduler does", () => {
+test("the priority-based (PCT) scheduler loses the same messages as the ordinary seeded scheduler", () => {
   const place = site("net/n1>n2/loss");
   expect(worldOf(3, 2).chooser.quantile(place, cause, 5)).toBe(
     createSeededChooser(3).quantile(place, cause, 5),

@@ -26,7 +26,7 @@ function faultsOf(spec: object, drawn = system): Fault[] {
   }).flat();
 }
 
-describe("for a fault triggered by a step (`when`), a seed draws", () => {
+describe("for a fault that waits for a message or state, the plan generator picks", () => {
   test("the machine, the triggering message or state, which occurrence of it, and the duration, within the given ranges", () => {
     const faults = faultsOf({ when: { sends: "any", reaches: "any", number: "2..4", within: "1s..2s" } });
     const drawn = new Set(faults.map(({ when }) => String(when?.sends ?? when?.reaches)));

@@ -59,7 +59,7 @@ const cacheKinds = faultKinds.filter(
 test.each([
   ["everything.yaml", cacheKinds.filter(({ needsConnections }) => needsConnections !== true)],
   ["everything-connected.yaml", cacheKinds],
-])("%s lists every applicable fault kind, and some seed draws each of them", (file, kinds) => {
+])("%s lists every applicable fault kind, and some seed generates each of them", (file, kinds) => {
   const loaded = loadScenario(readFileSync(join(FOLDER, file), "utf8"), file, known);
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
   const all = kinds.map(({ kind }) => kind).toSorted();

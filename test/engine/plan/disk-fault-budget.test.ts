@@ -91,7 +91,7 @@ function caughtUpAtMs(plan: Plan, restartMs: number, catchUpMs: number): number 
   return Math.min(...calm) + catchUpMs;
 }
 
-describe("faults drawn for machines with write-ahead logs", () => {
+describe("randomly generated faults for machines with write-ahead logs", () => {
   testProperty([durableScenario, fc.maxSafeNat()])("make valid plans", (scenario, seed) => {
     expect(checkScenario(scenario, known)).toEqual([]);
     const plan = draw(scenario, seed);
@@ -101,7 +101,7 @@ describe("faults drawn for machines with write-ahead logs", () => {
   });
 
   testProperty([durableScenario, fc.maxSafeNat()])(
-    "never make more machines lose data at once than budget.forgetting",
+    "never make more machines lose data at once than the scenario allows",
     (scenario, seed) => {
       const plan = draw(scenario, seed);
       const impaired = plan.faults.flatMap((fault) =>

@@ -31,8 +31,8 @@ function faultsOf<Kind extends Fault["kind"]>(all: readonly Plan[], kind: Kind) 
   >[];
 }
 
-describe("drawn machine faults", () => {
-  test("crash-at draws afterEvents uniformly from its range", () => {
+describe("randomly generated machine faults", () => {
+  test("of the kind crash-at pick the number of events before the crash uniformly from its range", () => {
     const faults = [{ kind: "crash-at", count: 1, afterEvents: "1..4" }];
     const counts = [0, 0, 0, 0];
     for (const { afterEvents } of faultsOf(plans({ faults }), "crash-at")) {
@@ -43,7 +43,7 @@ describe("drawn machine faults", () => {
     for (const count of counts) expect(Math.abs(count - 25)).toBeLessThan(18);
   });
 
-  test("slow-cpu and crash-loop draw their durations within the scenario's ranges", () => {
+  test("of the kinds slow-cpu and crash-loop have durations within the scenario's ranges", () => {
     const faults = [
       { kind: "slow-cpu", count: 1, cost: "5ms..9ms" },
       { kind: "crash-loop", count: 1, up: "30ms..40ms", down: "1s", lasts: "3s" },
@@ -99,14 +99,14 @@ describe("drawn machine faults", () => {
   });
 });
 
-describe("drawn clock faults", () => {
+describe("randomly generated clock faults", () => {
   const wild = [
     { kind: "clock-offset", count: "0..2", by: "1ms..500ms" },
     { kind: "clock-jump", count: "0..3", by: "1ms..500ms", corrected: false },
     { kind: "clock-drift", count: "0..4", ppm: "100..100000", lasts: "1s..9s" },
   ];
 
-  test("are reduced or dropped to stay within budget.clockSkew", () => {
+  test("are reduced or dropped to stay within the configured maximum clock skew", () => {
     const all = plans({ faults: wild, budget: { clockSkew: "100ms" } });
     const bands = all.map(({ faults }) => clockBandMs(faults));
     expect(Math.max(...bands)).toBeLessThanOrEqual(100);
@@ -122,7 +122,7 @@ describe("drawn clock faults", () => {
     }
   });
 
-  test("may set the clock back by any amount in a single-machine cluster", () => {
+  test("set the clock back by seconds in a single-machine cluster, where no skew limit applies", () => {
     const faults = [{ kind: "clock-jump", count: 1, by: "1s..9s", direction: "backward", corrected: false }];
     const alone = plans({ cluster: { machines: 1 }, faults });
     expect(faultsOf(alone, "clock-jump")).toHaveLength(SEEDS);
@@ -166,7 +166,7 @@ describe("drawn clock faults", () => {
     expect(signs("either")).toEqual(new Set([1, -1]));
   });
 
-  test("are absent, and so is clockSkewMs, if the scenario has none", () => {
+  test("add no clock skew bound to the test plan if the scenario has no clock fault", () => {
     expect(plans({ faults: [{ kind: "pause" }] }).some((plan) => "clockSkewMs" in plan)).toBe(false);
   });
 });

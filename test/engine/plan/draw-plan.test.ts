@@ -21,7 +21,7 @@ function operationsOf(plan: Plan, client: string): Plan["operations"] {
 
 const crashes = [{ kind: "crash", count: 20, lasts: "100ms..1s" }];
 
-describe("a drawn plan", () => {
+describe("a randomly generated test plan", () => {
   const plan = draw(scenario());
 
   test("records its scenario, seed, system, policy, invariants and phases", () => {
@@ -83,7 +83,7 @@ describe("a drawn plan", () => {
     expect(new Set(values).size).toBe(values.length);
   });
 
-  test("lists operations in time order, some after faults have healed and none after the settle deadline", () => {
+  test("lists operations in time order, and ends them before the cluster must have recovered", () => {
     const times = plan.operations.map(({ atMs }) => atMs);
     expect(times).toEqual(times.toSorted((a, b) => a - b));
     const own = operationsOf(plan, "c1").map(({ atMs }) => atMs);
@@ -118,7 +118,7 @@ describe("a drawn plan", () => {
     }
   });
 
-  test("spaces a client's operations by workload.gap", () => {
+  test("spaces a client's operations by the configured gap", () => {
     const paced = draw(scenario({ workload: { gap: "100ms..200ms", bursts: 0, clients: 1 } }));
     const times = operationsOf(paced, "c1").map(({ atMs }) => atMs);
     const lastMs = times.at(-1) ?? 0;
@@ -126,7 +126,7 @@ describe("a drawn plan", () => {
     expect(lastMs).toBeLessThan(25 * 200);
   });
 
-  test("gives a shorter deadline to the share of operations set by workload.impatient", () => {
+  test("gives a shorter deadline to the configured share of operations", () => {
     const deadlines = draw(scenario({ workload: { operations: 100, impatient: "20%" } })).operations.flatMap(
       ({ deadlineMs = null }) => (deadlineMs === null ? [] : [deadlineMs]),
     );
@@ -137,7 +137,7 @@ describe("a drawn plan", () => {
     expect(Math.max(...deadlines)).toBeLessThanOrEqual(1000);
   });
 
-  test("has no operation before workload.begins", () => {
+  test("has no operation before the workload's configured start time", () => {
     const late = draw(scenario({ workload: { begins: "2s" } }));
     const times = operationsOf(late, "c1").map(({ atMs }) => atMs);
     expect(times).toHaveLength(25);
@@ -171,7 +171,7 @@ describe("a drawn plan", () => {
   });
 });
 
-test("drawn values respect valueLength and stay unique", () => {
+test("randomly generated values are unique and no longer than the configured length", () => {
   const { operations } = draw(scenario({ workload: { valueLength: "1..50" } }));
   const values = operations.flatMap((operation) => inputOf(operation).value ?? []);
   expect(new Set(values).size).toBe(values.length);
@@ -179,7 +179,7 @@ test("drawn values respect valueLength and stay unique", () => {
   expect(values.some(({ length }) => length > 30)).toBe(true);
 });
 
-describe("drawn TTLs", () => {
+describe("randomly generated TTLs", () => {
   const ttl = { lasts: "200ms..2s", share: "80%", aimed: "100%" };
 
   test("are within their range, on sets only", () => {
@@ -195,7 +195,7 @@ describe("drawn TTLs", () => {
     ).toBe(true);
   });
 
-  test("expire close to other operations when ttl.aimed is set", () => {
+  test("expire close to other operations when the scenario asks for that", () => {
     const nearest = (aimed: string): number => {
       const drawn = draw(scenario({ workload: { operations: 100, bursts: "100%", ttl: { ...ttl, aimed } } }));
       const times = drawn.operations.map(({ atMs }) => atMs);
@@ -211,7 +211,7 @@ describe("drawn TTLs", () => {
   });
 });
 
-describe("drawn faults", () => {
+describe("randomly generated faults", () => {
   test("happen as often and last as long as the scenario says, within their window", () => {
     const spec = { kind: "slow", count: "2..4", lasts: "300ms..1s", between: "2s..6s", factor: "10..20" };
     const counts = new Set<number>();
@@ -232,7 +232,7 @@ describe("drawn faults", () => {
     assert.deepEqual(counts, new Set([2, 3, 4]));
   });
 
-  test("from several entries of one kind are drawn independently", () => {
+  test("from several entries of one kind get independent start times", () => {
     const window = (between: string): object => ({ kind: "partition", count: 1, lasts: "1s", between });
     const { faults } = draw(scenario({ faults: [window("0s..3s"), window("3s..6s"), window("6s..9s")] }));
     expect(faults).toHaveLength(3);
@@ -252,7 +252,7 @@ describe("drawn faults", () => {
     assertOrder(startShare("0%"), "<", 0.1);
   });
 
-  test("leave budget.catchUp between crashes of different machines", () => {
+  test("leave the configured catch-up time between crashes of different machines", () => {
     const { faults } = draw(scenario({ faults: crashes, budget: { catchUp: "3s" } }));
     assertOrder(faults.length, ">", 1);
     assertOrder(faults.length, "<", 20);
@@ -272,7 +272,7 @@ describe("drawn faults", () => {
     expect(new Set(machines).size).toBe(1);
   });
 
-  test("have as many machines down at once as may lose their data (budget.forgetting), and no more", () => {
+  test("crash as many machines at once as the scenario allows to lose their data, and no more", () => {
     const together = (forgetting: number): number => {
       const of = scenario({
         cluster: { machines: 5, replication: 5 },
@@ -291,7 +291,7 @@ describe("drawn faults", () => {
   });
 });
 
-describe("the rest of a drawn plan stays the same after", () => {
+describe("the rest of a randomly generated test plan stays the same after", () => {
   const base = scenario({
     faults: [{ kind: "partition" }, { kind: "slow" }, { kind: "reorder", share: "10%..50%" }],
   });
@@ -331,7 +331,7 @@ describe("the rest of a drawn plan stays the same after", () => {
     for (const operation of paced(25).operations) expect(longer).toContain(JSON.stringify(operation));
   });
 
-  test("removing a kind of operation from the mix", () => {
+  test("removing one kind of operation from the workload", () => {
     const mix = { ...base.workload.mix, delete: 0 };
     const fewer = draw({ ...base, workload: { ...base.workload, mix } });
     for (const [i, before] of plan.operations.entries()) {

@@ -87,7 +87,7 @@ describe("the hash mixing functions", () => {
   });
 });
 
-describe("a seeded random draw", () => {
+describe("the seeded random generator", () => {
   const draw = createDraw(42);
 
   test("is a function of seed and path alone", () => {
@@ -99,7 +99,7 @@ describe("a seeded random draw", () => {
     expect(draw.at("client").at(3).uniform("key")).not.toBe(first);
   });
 
-  test("is uniform, and independent of the draws beside it", () => {
+  test("gives uniform values that are independent of neighbouring values", () => {
     const value = (i: number, label: string): number => draw.at("client").at(i).uniform(label);
     expect(chiSquare(256, (i) => value(i, "at"))).toBeLessThan(chiSquareMax(256));
     expect(chiSquare(256, (i) => cell(value(i, "at"), value(i, "key"), 16))).toBeLessThan(chiSquareMax(256));

@@ -34,7 +34,7 @@ test("a seed always gives the same scenario, and its file loads", () => {
   }
 });
 
-test("every kind of fault, operation and protocol is drawn", () => {
+test("randomly generated scenarios cover every kind of fault, operation and protocol", () => {
   const kinds = faultKinds.filter(({ needsOrigin }) => needsOrigin !== true);
   expect(missing(kinds.map(({ kind }) => `.faults.${kind}`))).toEqual([]);
   expect(missing(MIX_NAMES.map((name) => `.workload.mix.${name}`))).toEqual([]);
@@ -52,7 +52,7 @@ test("randomly generated scenarios use every field of the scenario schema, apart
   expect(missing(fields)).toEqual([".workload.from"]);
 });
 
-test("some drawn scenarios put write-ahead logs on disks with 2 % slow syncs", () => {
+test("some randomly generated scenarios put write-ahead logs on disks with occasional slow syncs", () => {
   const isSlow = ({ cluster, disk }: (typeof drawn)[number]): boolean =>
     pathsIn(cluster, "").includes(".durability=journal") &&
     SLOW_SYNCS.includes((disk as { sync?: unknown } | undefined)?.sync);

@@ -49,7 +49,7 @@ describe("membership changes in a scenario", () => {
     expect(checkPlan(plan, { ...known, systems: ["cache"] })).toEqual([]);
   });
 
-  test("may overlap the previous change with `meanwhile`", async () => {
+  test("start before the previous change has finished when marked with `meanwhile`", async () => {
     const plan = planOf("changes:\n  - { add: [s1], at: 2s }\n  - { add: [s2], meanwhile: 1ms..9ms }\n");
     const [first, second] = plan.changes ?? [];
     expect(second).toMatchObject({ meanwhile: true, add: ["s2"] });
@@ -65,7 +65,7 @@ describe("membership changes in a scenario", () => {
     expect(calls.filter(({ data }) => (data as { isDone?: boolean }).isDone)).toHaveLength(2);
   });
 
-  test("may start when a message is sent, and a following `meanwhile` change is timed from then", async () => {
+  test("start when a given message is sent, and an overlapping change is timed from that moment", async () => {
     const plan = planOf(
       "changes:\n  - { add: [s1], at: 2s }\n" +
         "  - { add: [s2], meanwhile: 0ms, when: { sends: pull, number: 1, within: 2s } }\n" +
@@ -125,7 +125,7 @@ describe("membership changes in a scenario", () => {
     ]);
   });
 
-  test("may temporarily drop below the replication factor only with discovery", () => {
+  test("that briefly leave fewer members than the replication factor are accepted only with node discovery", () => {
     const finding = "transport: connections, discovery: true";
     const problemsOf = (cluster: string, changes: string): readonly string[] => {
       const text = `name: x\nstory: y\ncluster: { machines: 3${cluster} }\nchanges: ${changes}\n`;
@@ -139,7 +139,7 @@ describe("membership changes in a scenario", () => {
     expect(problemsOf("", "[{ drain: [n3] }, { add: [n3] }]")).toEqual(isRefused);
   });
 
-  test("with discovery may not remove a majority at once, or all initial members", () => {
+  test("are rejected under node discovery if they remove a majority at once, or all initial members", () => {
     const problemsOf = (changes: string): readonly string[] => {
       const cluster = "{ machines: 3, spares: 3, transport: connections, discovery: true }";
       const loaded = loadScenario(

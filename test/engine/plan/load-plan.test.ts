@@ -77,7 +77,7 @@ describe("a plan", () => {
     expect(loadPlan(yaml.join(""), "p.yaml", known)).toEqual({ ok: true, value: plan });
   });
 
-  test("may have hand-set choices with any name except __proto__", () => {
+  test("loads with manually fixed random choices under any name except __proto__", () => {
     const withChoices = { ...plan, choices: { "net/n1>n2/delay c1#1 0": 0.5, constructor: 0.25 } };
     expect(loadPlan(JSON.stringify(withChoices), "p.json", known)).toEqual({ ok: true, value: withChoices });
     const polluted = text.replace('"phases"', '"choices": { "__proto__": 0.5 },\n  "phases"');

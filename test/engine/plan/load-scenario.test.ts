@@ -75,7 +75,7 @@ describe("a short scenario", () => {
     });
   });
 
-  test("may enable write-ahead logs together with power and disk faults", () => {
+  test("loads with write-ahead logs together with power and disk faults", () => {
     const durable = load(
       `${HEAD}cluster: { machines: 2, durability: journal }\ndisk: { sync: { kind: constant, delay: 3ms } }\n` +
         "faults:\n  - { kind: power-loss }\n  - { kind: crash, disk: kept }\n  - { kind: slow-disk }\n" +
@@ -113,7 +113,7 @@ describe("a short scenario", () => {
     ]);
   });
 
-  test("may be JSON, may use anchors, may have Windows line ends and a byte order mark", () => {
+  test("loads as JSON, with YAML anchors, or with Windows line endings and a byte order mark", () => {
     expect(load('{"name": "x", "story": "y", "workload": {"keys": 2}}').workload.keys).toEqual(["k1", "k2"]);
     expect(load(`${HEAD}network: { loss: &p 5%, duplicate: *p }`).network.duplicate).toBe(0.05);
     expect(load("\uFEFFname: x\r\nstory: y\r\n").name).toBe("x");

@@ -95,7 +95,7 @@ describe("zones", () => {
 });
 
 describe("a scenario's network", () => {
-  test("may differ between zones and on single links", () => {
+  test("keeps separate settings for cross-zone traffic and for single links", () => {
     const text =
       "cluster: { machines: 4, zones: 2 }\n" +
       "network:\n" +
@@ -241,7 +241,7 @@ describe("a scenario's network", () => {
 describe("the target of a fault", () => {
   const FIVE = "cluster: { machines: 5, zones: 2 }\n";
 
-  test("is drawn from the machines and zones in among, from and to", () => {
+  test("is picked only from the machines and zones that the scenario allows for it", () => {
     const where = (fault: string, field: string): Set<unknown> =>
       new Set(
         Array.from({ length: 30 }, (_, seed) =>
@@ -260,7 +260,7 @@ describe("the target of a fault", () => {
     expect(where("kind: congestion, to: n2", "to")).toEqual(new Set(["n2"]));
   });
 
-  test('is drawn the same with "*" as with no restriction', () => {
+  test('is picked the same way with "*" as with no restriction', () => {
     const faults = (text: string) => planOf(`cluster: { machines: 5 }\nfaults: [{ ${text} }]\n`, 7).faults;
     expect(faults("kind: slow")).toEqual(faults('kind: slow, among: "*"'));
     expect(faults("kind: slow-link")).toEqual(faults('kind: slow-link, from: "*", to: "*"'));

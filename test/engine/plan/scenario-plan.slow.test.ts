@@ -271,7 +271,7 @@ describe("any valid scenario", () => {
   );
 
   testProperty([arbitraryScenario, arbitrarySeed, fc.constantFrom("partition", "slow", "loss", "duplicate")])(
-    "draws the same remaining faults when one kind of network fault is removed",
+    "generates the same remaining faults when one kind of network fault is removed",
     (scenario, seed, kind) => {
       // One that may forget at a time, and one that does.
       const crash = scenario.faults.find((spec) => spec.kind === "crash");
@@ -285,7 +285,7 @@ describe("any valid scenario", () => {
   );
 
   testProperty([arbitraryScenario, arbitrarySeed])(
-    "gives the same other operations when deletes are removed from the mix",
+    "keeps its other generated operations unchanged when deletes are removed from the workload",
     (scenario, seed) => {
       const mix = { ...scenario.workload.mix, delete: 0 };
       const before = draw(scenario, seed).operations;

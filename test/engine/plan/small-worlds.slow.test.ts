@@ -170,7 +170,7 @@ test("the guided search produces only valid plans from a scenario with `worlds: 
   }
 });
 
-test("a scenario with `worlds: usual` draws plans with the default timings and thresholds", () => {
+test("a scenario with `worlds: usual` generates test plans with the default timings and thresholds", () => {
   const [plan] = plansOf({ worlds: "usual" });
   expect(defined(plan).timing).toBeUndefined();
   expect(defined(plan).thresholds).toBeUndefined();

@@ -82,7 +82,7 @@ describe("the popularity of keys", () => {
 });
 
 describe("workload.like (a published Twitter workload)", () => {
-  test("supplies the mix and popularity, unless the scenario sets them", () => {
+  test("supplies the operation weights and key popularity, unless the scenario sets them", () => {
     const { workload } = scenarioWith("{ like: twitter/cluster4 }");
     expect(workload.mix).toMatchObject({ get: 93, set: 7, delete: 0, touch: 0 });
     expect(workload.popularity).toEqual({ kind: "zipf", exponent: 1.1004 });

@@ -29,7 +29,7 @@ function load(block: string): Scenario {
 
 describe("the scenario reference", () => {
   test.each([...blocks.entries()])(
-    "shows scenarios that load and draw valid plans (%i)",
+    "shows example scenarios that load and generate valid plans (%i)",
     async (_, block) => {
       const shown = load(block.replace("calibration: costs.json", "calibration: cpu-costs.json"));
       const scenario = await createRecordingReader().complete(shown, besideCalibration);

@@ -98,7 +98,7 @@ describe("a CSV trace is rejected with a hint", () => {
     .replace("00/02", "01/02")
     .replace("01/02/2024,set", "02/02/2024,set");
 
-  test("when the first number of its dates may be the day or the month", () => {
+  test("when its dates are ambiguous between day-first and month-first", () => {
     expect(problemOf(days, BY_NAME)).toBe(
       'r.csv:2: "01/02/2024" may begin with the day or with the month: say dates: day-first or dates: month-first in the trace',
     );
@@ -106,7 +106,7 @@ describe("a CSV trace is rejected with a hint", () => {
     expect(read(days, { ...BY_NAME, dates: "month-first" })[1]).toBe("0.341 set user:8");
   });
 
-  test("when a point may be a decimal or a thousands separator", () => {
+  test("when a number such as 1.500 has an ambiguous decimal or thousands separator", () => {
     const text = "time;op;key\n1;get;a\n1.500;get;b\n3.000;get;c";
     expect(problemOf(text, BY_NAME)).toBe(
       'r.csv:3: "1.500" may use its last separator for decimals or for thousands: say decimal: "." or decimal: "," in the trace',

@@ -74,7 +74,7 @@ describe("clients that replay a recorded trace", () => {
     expect(new Set(all.map(String)).size).toBeGreaterThan(2);
   });
 
-  test("use drawn times and the mix if the trace has no time or operation column", async () => {
+  test("use random times and the workload's operation weights if the trace has no time or operation column", async () => {
     const workload =
       "{ clients: 4, operations: 5, mix: { set: 1 }, trace: { file: good.csv, header: true, columns: { key: 3 } } }";
     const { operations } = await planAfter(workload, 1);
@@ -117,7 +117,7 @@ describe("the file of a recorded trace", () => {
     return (error as Error).message.replaceAll(`${folder}/`, "");
   };
 
-  test("may be gzipped, and use custom operation names and delimiters", async () => {
+  test("is read when gzipped, with custom operation names and delimiters", async () => {
     const file = write("packed.csv.gz", gzipSync("2a|k1|5\n28|k2|6\n28|k1|6\n"));
     const trace = `{ file: ${file}, delimiter: "|", columns: { time: 3, operation: 1, key: 2 }, operations: { "28": get, 2A: set } }`;
     const { scenario, remarks } = await complete(`{ clients: 1, operations: 3, trace: ${trace} }`);
@@ -136,7 +136,7 @@ describe("the file of a recorded trace", () => {
     expect(scenario.workload.trace?.recording?.count).toBe(7);
   });
 
-  test("may have some invalid rows, which are skipped, counted and shown", async () => {
+  test("has its invalid rows skipped, counted and shown", async () => {
     const wrong = ["x,get,k", "2000,got,k", "2000,get,", "5,get,k", "2000,get"];
     const file = write("some.csv", ["time,op,key", ...rows, ...wrong].join("\n"));
     const { remarks } = await complete(withFile(file));

@@ -43,7 +43,7 @@ const lossesOf = ({ faults }: Plan): string[] => [
 describe("a shipped scenario under a user's system", () => {
   const registry = registryOf();
 
-  test.each(scenarioNames)("%s draws a plan that can be saved and run, and loses no synced data", (name) => {
+  test.each(scenarioNames)("%s generates a valid test plan whose faults destroy no synced data", (name) => {
     const plan = planOf(registry, { scenario: shipped(name), policy }, 1);
     expect(optionsFor(registry, plan).invariants).not.toEqual([]);
     expect(lossesOf(plan)).toEqual([]);
@@ -91,7 +91,7 @@ describe("a user's own scenario", () => {
   const naming = (invariant: string) => () =>
     scenarioOf({ name: "x", story: "y", invariants: [invariant] }, registryOf(), policy);
 
-  test("may name the system's invariants, but not unknown or cache-only ones", () => {
+  test("is accepted if it names the system's invariants, and rejected if it names unknown or cache-only ones", () => {
     expect(naming("nothing is lost")).not.toThrow();
     expect(naming("linearisable")).toThrow(/did you mean "linearizable"/);
     expect(naming("no-contradiction")).toThrow(/got "no-contradiction"/);

@@ -70,7 +70,7 @@ describe("a system of transactions", () => {
     ]);
   });
 
-  test("is rejected if its isolation level is misspelt, or it also sets the model or isKeyed option", () => {
+  test("is rejected if its isolation level is misspelt or is combined with an option for non-transactional systems", () => {
     expect(bind({ isolation: "serialisble" })).toThrow(
       /^a\.ts: system\.isolation: expected an isolation level .*"serialisble"; did you mean "serializable"\?$/,
     );
@@ -79,7 +79,7 @@ describe("a system of transactions", () => {
   });
 });
 
-test("drawn transactions write each value once", () => {
+test("randomly generated transactions write each value once", () => {
   const input = drawTransactions({ keys: ["x", "y"], lengthMax: 6, writes: "w" });
   const values = new Set<string>();
   let writes = 0;

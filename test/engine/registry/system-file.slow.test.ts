@@ -83,7 +83,7 @@ describe("the system template that init writes", () => {
     expect(violation?.operations.map(({ kind }) => kind)).toContain("call");
   });
 
-  test("gets a message count in a study, and null for cache-specific measures", async () => {
+  test("gets a message count in a policy comparison, and null for cache-specific measures", async () => {
     const measures = ["messages", "stale-hits", "lost-writes", "broken-keys", "expired-keys", "convergence"];
     const task = { kind: "cell", scenario: calm, policy: file, firstSeed: 1, lastSeed: 2, measures } as const;
     const { runs } = await runCell(task, await load(file));
@@ -110,7 +110,7 @@ describe("the system template that init writes", () => {
     expect(JSON.stringify(other)).toContain(`expected ${file} or a variant of it`);
   });
 
-  test("keeps its drawn operations when an operation with weight 0 is added", async () => {
+  test("generates the same operations when an operation with weight 0 is added", async () => {
     const more = fileOf("more.ts", SOUND.replace("operations: {", "operations: {\n    get: { weight: 0 },"));
     const operationsOf = async (policy: string) =>
       planOf(await load(policy), { scenario: calm, policy }, 3).operations.map(({ id, atMs, key }) => ({

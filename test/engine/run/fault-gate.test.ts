@@ -29,13 +29,13 @@ async function crashesOf(forgettingMax?: number) {
   return { times, violations: outcome.violations };
 }
 
-test("by default, a second machine may crash while the first is still down", async () => {
+test("by default, a second machine crashes on schedule while the first is still down", async () => {
   const { times } = await crashesOf();
   expect(times).toHaveLength(3);
   expect((times[1] as number) - (times[0] as number)).toBeLessThan(500);
 });
 
-test("if only one machine may lose data at a time, each crash waits until the previous machine has recovered", async () => {
+test("with data loss limited to one machine at a time, each crash waits until the previous machine has recovered", async () => {
   const { times, violations } = await crashesOf(1);
   expect(times).toHaveLength(3);
   for (const [index, time] of times.slice(1).entries()) {
@@ -148,7 +148,7 @@ describe("with discovery, removing a machine", () => {
     expect(gate.lose(["n5"])).toBe(true);
   });
 
-  test("still allows one crash, but no further removal, if two machines may be lost", () => {
+  test("leaves room for one crash but no second removal, in a cluster that tolerates losing two machines", () => {
     const { gate } = cluster(5);
     expect([gate.lose(["n5"]), gate.take(crash), gate.lose(["n4"])]).toEqual([true, true, false]);
   });

@@ -52,7 +52,7 @@ describe("the invariant template that init writes", () => {
     expect(expectedViolations(extended, false)("abd", file, 3)).toBe(false);
   });
 
-  test("may report operations that were unfinished when the run ended", async () => {
+  test("can report operations that were unfinished when the run ended", async () => {
     const extended = await withFilesOf(registry, ownJob);
     const drawn = planOf(extended, ownJob, 1);
     const [first] = drawn.operations;

@@ -253,7 +253,7 @@ describe("the one fault left active while liveness is checked", () => {
     ["all", 0],
     [undefined, 1],
   ] as const)(
-    "under a policy that needs %s of three replicas, may affect %d of five machines",
+    "under a policy that needs %s of three replicas, is limited to %d of five machines",
     (needs, count) => {
       const faultBudget = { ...(needs && { needs }), ownersLost: () => 1 };
       expect(spareCountOf(cachePlan(), { name: "abd", summary: "", promises: [], faultBudget }, 5)).toBe(

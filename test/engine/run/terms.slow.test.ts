@@ -85,7 +85,7 @@ test.each([
   ["journal", 9],
   ["memory", 3],
 ] as const)(
-  "with durability %s, %i of 9 planned crashes happen, since only so many nodes may lose data",
+  "with durability %s, %i of 9 planned crashes happen, because of the limit on nodes that lose data",
   async (durability, count) => {
     const plan = threeTerms("abd", { crashes: ["n1", "n2", "n3"], waitMs: 1000 });
     const { statistics } = await runPlan({ ...plan, cluster: { ...plan.cluster, durability } });

@@ -82,7 +82,7 @@ describe("comparing two trace recordings", () => {
 });
 
 describe("findDivergence", () => {
-  test("reports events from two real runs, even if every run differs", async () => {
+  test("reports the differing events of two actual runs, even if no two runs are alike", async () => {
     let runs = 0;
     const made: string[] = [];
     const next = (recording: WindowRecording): WindowRecording => {

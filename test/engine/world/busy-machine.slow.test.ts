@@ -61,7 +61,7 @@ function model({ arrivals, pauses, slow }: Case): number[] {
 }
 
 testProperty([cases], { seed: 20260301, numRuns: amount(80, 400) })(
-  "a busy machine handles messages in order, at the times that a reference model predicts",
+  "a busy machine processes messages in arrival order, at the times that a reference implementation predicts",
   async (drawn) => {
     const of = { ...drawn, arrivals: drawn.arrivals.toSorted((a, b) => a - b) };
     const registry = worldHarness(["n1", "n2"], { latency: { kind: "constant", ms: 0 } });

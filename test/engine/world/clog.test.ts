@@ -59,7 +59,7 @@ describe("a clog (a link that holds messages back)", () => {
     expect(registry.arrivals).toHaveLength(12);
   });
 
-  test("may be on the links between two zones", async () => {
+  test("between two zones delays only the messages in the given direction", async () => {
     const registry = worldHarness(MACHINES, { ...FIVE, zones: { z1: ["n1", "n2"], z2: ["n3", "n4"] } });
     injure(registry, "clog", { startMs: 100, endMs: 200, from: "z1", to: "z2" });
     registry.at(120, () => {
@@ -126,7 +126,7 @@ describe("a clog (a link that holds messages back)", () => {
     ]);
   });
 
-  test("is drawn for an allowed machine or for named links, and must have exactly one of the two", () => {
+  test("is generated for either a machine or named links, and is invalid with both or neither", () => {
     expect(clog.draw({}, { ...occasion(3), targets: ["n4"] })).toEqual({
       kind: "clog",
       startMs: 0,

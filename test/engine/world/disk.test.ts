@@ -147,7 +147,7 @@ describe("a disk", () => {
     expect(causes).toEqual(["action 0 = action 0", "action 1 = action 1", "action 2 = action 2"]);
   });
 
-  test("draws sync times from its latency model, deterministically per seed", async () => {
+  test("takes sync times from its latency distribution, the same ones for the same seed", async () => {
     const times = async (seed: number) => {
       const registry = worldHarness(MACHINES, {}, seed, { kind: "uniform", minMs: 1, maxMs: 9 });
       const { told, sync } = user(registry);
@@ -221,7 +221,7 @@ describe("a crash", () => {
     expect(numbers).toEqual([1, 1, 2]);
   });
 
-  test("during a sync never completes it, and may lose the appended data", async () => {
+  test("during a sync never completes that sync, and keeps none, part or all of the appended data", async () => {
     const left = new Set<string>();
     for (let seed = 1; seed <= 50; seed++) {
       const registry = worldHarness(MACHINES, {}, seed);

@@ -96,7 +96,7 @@ test.each(sampled(["messages", "connections"], 2))(
   },
 );
 
-test("writes that a busy machine handles in one turn share a sync, even on a fast disk", async () => {
+test("writes that queue up on a busy machine share one sync, even on a fast disk", async () => {
   const fields = {
     cluster: { machines: 1, durability: "journal" },
     disk: { sync: { kind: "constant", delay: "10us" } },

@@ -227,7 +227,7 @@ describe("FIFO order on a link", () => {
     expect(atN1).toEqual([...[...Array(20).keys()].map(String), "reset"]);
   });
 
-  test("does not apply to duplicates, which may arrive after later messages", async () => {
+  test("does not apply to duplicates, some of which arrive after later messages", async () => {
     const registry = worldHarness(MACHINES, {
       latency: { kind: "uniform", minMs: 1, maxMs: 50 },
       duplicate: 1,

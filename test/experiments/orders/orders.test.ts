@@ -165,7 +165,7 @@ describe("the interleavings of two one-message calls on different machines", () 
     expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
   });
 
-  test("number two if only one operation may run at a time", async () => {
+  test("number exactly two when operations run one at a time", async () => {
     expect((await search(toy, { isExact: true, atOnce: 1 })).end?.orders).toBe(2);
   });
 });

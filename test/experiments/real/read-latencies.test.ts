@@ -26,7 +26,7 @@ describe("a latency table file", () => {
     ]);
   });
 
-  test("may list percentiles, and the outermost values extend to 0% and 100%", () => {
+  test("that lists percentiles has its outermost values extended to 0% and 100%", () => {
     const points = [
       [0, 1.2],
       [0.5, 1.2],

@@ -25,7 +25,7 @@ scenario:
   return figure.kind === "ratio" ? figure.part / figure.whole : Number.NaN;
 }
 
-test("a study measures only after boot, even if its workload begins at 0 s", async () => {
+test("a policy comparison measures only after the nodes have booted, even if its workload begins at 0 s", async () => {
   expect(await availability("")).toBe(1);
   expect(await availability("begins: 0s,")).toBe(1);
 });

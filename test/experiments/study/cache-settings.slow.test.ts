@@ -65,7 +65,7 @@ scenario:
   faults: [{ kind: crash, count: 1, between: 2s..3s, lasts: 1s, disk: kept }]
   phases: { safety: 4s, settle: 2s }`;
 
-test("in a study without an origin database, retries give full availability through an outage, and preloaded keys always hit", async () => {
+test("in a policy comparison without an origin database, retries give full availability through an outage", async () => {
   const { values } = await study(`${WITHOUT_ORIGIN}
   application: { warm: true }
 settings: { once: {}, again: { application: { retries: { count: 2, backoff: 600ms } } } }`);

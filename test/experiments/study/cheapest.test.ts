@@ -135,7 +135,7 @@ function sentences(report: StudyReport): string[] {
   return [headline, ...limitsOf(report), ...reasons, ...others, ...summaryOf(report, conductsOf(report))];
 }
 
-describe("a study's conclusion", () => {
+describe("a policy comparison's conclusion", () => {
   test.each<[string, Estimate, string]>([
     ["lost-writes = 0", NOTHING, 'quorum has no evidence for "lost-writes = 0"'],
     ["lost-writes <= 0", { value: 0, low: 0, high: 0.02 }, '"lost-writes <= 0" is met: 0%, at most 2%'],

@@ -52,7 +52,7 @@ const files = readdirSync(folder).filter(
 
 /** A recommended policy must meet the bounds in every condition, so it is enough that the cheats fail in the first. */
 test.each(files)(
-  "the study %s never recommends a deliberately broken policy over a correct one",
+  "the policy comparison %s never recommends a deliberately broken policy over a correct one",
   async (file) => {
     const study = readStudy(folder + file);
     const honest = defined(study.candidates.at(-1));

@@ -14,7 +14,7 @@ const names = readdirSync(`${root}studies`)
   .map((file) => file.replace(/\.yaml$/, ""));
 
 test.each(names)(
-  "the committed report of %s matches its study file (if not, run `npm run studies`)",
+  "the committed report of %s matches its policy comparison file (if not, run `npm run studies`)",
   (name) => {
     const loaded = loadStudy(readFileSync(`${root}studies/${name}.yaml`, "utf8"), "study", knownNames);
     if (!loaded.ok) throw new Error("not a study");
@@ -67,7 +67,7 @@ function tablesOf(page: string): { condition: string; policy: string; measure: s
     });
 }
 
-test.each(names)("every figure quoted on the page of the study %s matches its report", (name) => {
+test.each(names)("every figure quoted on the page of the policy comparison %s matches its report", (name) => {
   const page = readFileSync(`${root}studies/${name}.md`, "utf8");
   const report = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
   const cells = tablesOf(page);

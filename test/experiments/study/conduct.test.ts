@@ -83,7 +83,7 @@ const REPORT = reportOf({
 });
 const textOf = (report: StudyReport): string[] => summaryOf(report, conductsOf(report));
 
-describe("the guarantees section of a study report", () => {
+describe("the guarantees section of a policy comparison report", () => {
   test("omits implied guarantees, and states shared guarantees once", () => {
     const { title, rows, notes } = promiseTable(conductsOf(REPORT));
     const kept = { text: "kept", means: "ok" };
@@ -214,7 +214,7 @@ describe("conclusions agree with the paired differences in the table", () => {
   });
 });
 
-test('a study\'s table says "violated while waived" or "violated, not guaranteed", depending on what the policy promised', () => {
+test('a policy comparison labels a violation "violated while waived" if the policy promised that property, else "violated, not guaranteed"', () => {
   const broken = ["regular", "linearizable"].map((invariant) => ({
     invariant,
     isPromised: false,

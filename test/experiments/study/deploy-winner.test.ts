@@ -62,7 +62,7 @@ suspected-after: 3
   await createCache({ ...options, transport }).stop();
 });
 
-test("a study of the printed file prints the same file, and never a secret", () => {
+test("a policy comparison run on the server config that it printed prints that config again, without the password", () => {
   const first = deploymentOf("quorum(read=1,write=3)", {
     ...FAR,
     config: { "max-memory": "64mb", journal: "/data", password: "hunter2" },
@@ -106,7 +106,7 @@ test("conditions share a configuration unless the winner's settings differ betwe
   ]);
 });
 
-test("a study accepts t-visibility for any time, in its measures and its bounds", () => {
+test("a policy comparison accepts the measure t-visibility (share of fresh reads) for any delay in milliseconds", () => {
   const fields = { measures: ["t-visibility-2.5ms"], bounds: ["t-visibility-25ms >= 99%"] };
   expect(deploymentsOf("abd", fields)).toHaveLength(1);
   expect(() => deploymentsOf("abd", { measures: ["t-visibility-1s"] })).toThrow("t-visibility-1s");

@@ -165,7 +165,7 @@ describe("capacity", () => {
   });
 });
 
-describe("the cost", () => {
+describe("the measure used as cost", () => {
   const bounds = ["write-node-tolerance >= 0"];
   const zoned = { cluster: { machines: 3, zones: 3 } };
 
@@ -175,7 +175,7 @@ describe("the cost", () => {
     [{}, { ...zoned, cpu: "none" }, "cross-zone-bytes"],
     [{ settings: { on: {}, off: { cpu: "none" } } }, {}, "messages"],
     [{ cost: "bytes" }, zoned, "bytes"],
-  ])("of the study %j with the scenario %j is %s", async (fields, scenario, cost) => {
+  ])("in the policy comparison %j with the scenario %j is %s", async (fields, scenario, cost) => {
     const { search } = await reportOf({ ...fields, bounds }, scenario);
     expect(search).toMatchObject({ cost, cheapest: expect.stringContaining("abd") });
   });

@@ -41,7 +41,7 @@ function experiment(study: string, under: string, measure: string) {
   };
 }
 
-describe("claims of the study sound-policies", () => {
+describe('claims of the policy comparison "sound-policies"', () => {
   test("naive loses as many writes with instant delivery, and none once it replicates to all five machines", async () => {
     const lost = experiment("sound-policies", "calm, none", "lost-writes");
     const instant: Edit = ["lognormal, median: 2ms, p99: 20ms", "constant, delay: 1us"];
@@ -64,7 +64,7 @@ describe("claims of the study sound-policies", () => {
   });
 });
 
-describe("claims of the study quorum-sizes", () => {
+describe('claims of the policy comparison "quorum-sizes"', () => {
   test("stale hits with W = 1 come from the replication delay between regions", async () => {
     const stale = experiment("quorum-sizes", "wide-area", "stale-hits");
     const usual = await stale("quorum(read=1,write=1)");
@@ -82,8 +82,8 @@ describe("claims of the study quorum-sizes", () => {
   });
 });
 
-describe("claims of the study giving-up", () => {
-  test("availability is about the same whether a crash is detected by 2 slow pings or by 8 pings four times as fast", async () => {
+describe('claims of the policy comparison "giving-up"', () => {
+  test("availability is about the same with a few slow health pings as with many fast ones in the same total time", async () => {
     const after = (pings: number) => experiment("giving-up", `after-${pings}, good, crashes`, "availability");
     const [early, late] = [await after(2)("async-primary"), await after(8)("async-primary")];
     const faster = await after(8)("async-primary", ["healthMs: 500ms", "healthMs: 125ms"]);
@@ -91,7 +91,7 @@ describe("claims of the study giving-up", () => {
   });
 });
 
-describe("claims of the studies on expiry", () => {
+describe("claims of the policy comparisons on expiry", () => {
   test("naive serves no expired value when every node already holds a copy of each key", async () => {
     const expired = experiment("expiry-and-clocks", "right-clocks", "expired-keys");
     const network = (delay: string): Edit => [
@@ -117,7 +117,7 @@ describe("claims of the studies on expiry", () => {
   });
 });
 
-describe("claims of the study which-policy", () => {
+describe('claims of the policy comparison "which-policy"', () => {
   test("paxos is slow on a hot key because proposers on several machines compete", async () => {
     const p99 = experiment("which-policy", "contention 1", "write-p99");
     expect(await p99("paxos", ["{ keys: 1 }", "{ keys: 1, from: [n1] }"])).toBeLessThan(

@@ -41,7 +41,7 @@ function localPool(slotCount: number): WorkerThreads<CellTask, CellResult> {
   return { slotCount, perform: (task) => runCell(task, registry), close: async () => undefined };
 }
 
-describe("running a study", () => {
+describe("running a policy comparison", () => {
   let report: StudyReport;
 
   test("gives the same report with one worker and with three", async () => {
@@ -171,7 +171,7 @@ bounds: ["availability > 95%"]
     );
   });
 
-  test("lets no policy dominate another that has fewer stale hits or lost writes", () => {
+  test("never ranks a policy as strictly better than one with fewer stale hits or lost writes", () => {
     const dominances = dominancesOf(report);
     expect(dominances).not.toEqual([]);
     for (const { better, worse, condition } of dominances) {

@@ -52,7 +52,7 @@ test.each([
   [10.4, "undecided"],
   [9.6, "met"],
 ])(
-  "at %d queries a second against an origin capacity of 10, a study's bounds are %s",
+  "at %d queries a second against an origin capacity of 10, a policy comparison's requirements are %s",
   async (rate, verdict) => {
     const application = { timeout: "5s" };
     const growth = { application, workload: { rate: [{ rate: 5 }, { at: "3s", rate }] } };

@@ -187,7 +187,7 @@ describe("loadStudy", () => {
   });
 });
 
-test("the example studies and workloads in the documentation are valid", () => {
+test("the example policy comparisons and workloads in the documentation are valid", () => {
   const [studiesPage, reference = ""] = ["simulator/studies", "reference/scenarios"].map((name) =>
     readFileSync(new URL(`../../../docs/${name}.md`, import.meta.url), "utf8"),
   );
@@ -205,7 +205,7 @@ test("the example studies and workloads in the documentation are valid", () => {
 });
 
 test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))(
-  "the shipped study %s loads without problems",
+  "the shipped policy comparison file %s loads without problems",
   (file) => {
     expect(problemsOf(readFileSync(`${folder}${file}`, "utf8"))).toEqual([]);
   },

@@ -5,7 +5,7 @@ import { studyPage } from "../../../sim/experiments/report/study/page.ts";
 import type { StudyReport } from "../../../sim/experiments/study/explore.ts";
 
 /** The file has the first condition of the report of `sound-policies` that commit ff3c1030 shipped. */
-test("a study report in an older format still renders, without claiming an open-loop workload", () => {
+test("a policy comparison report in an older format still renders as Markdown, HTML and CSV", () => {
   const report = JSON.parse(readFileSync(new URL("old-report.json", import.meta.url), "utf8")) as StudyReport;
   for (const text of [
     studyMarkdown(report, "s.yaml"),

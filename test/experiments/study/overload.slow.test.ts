@@ -33,7 +33,7 @@ beforeAll(async () => {
   });
 });
 
-test("an overload study's timeline shows normal goodput before the fault, and afterwards twice the load and no successes", () => {
+test("an overloaded system's timeline shows normal throughput before the fault and no successful request after it", () => {
   const { goodput, origin, p50Ms, p99Ms, hitRatio, faults } = defined(report.rows[0]?.timeline);
   const at = (second: number) =>
     [goodput, defined(origin).load, p50Ms, p99Ms, hitRatio].map((values) => values[second]);

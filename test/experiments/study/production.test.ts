@@ -37,7 +37,7 @@ function expectedLoad(): number {
   );
 }
 
-test("before the fault, the production study's origin load matches the theoretical LRU miss rate (Che's approximation)", () => {
+test('before the fault, the origin load in the "production" example report matches the theoretical LRU miss rate', () => {
   const file = new URL("../../../reports/examples/production.json", import.meta.url);
   const { rows } = JSON.parse(readFileSync(file, "utf8")) as StudyReport;
   const expected = expectedLoad();

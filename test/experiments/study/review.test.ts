@@ -59,7 +59,7 @@ function screenOf(report: StudyReport, flags = {}): string[] {
 const flat = (lines: readonly string[]): string => lines.join(" ").replaceAll(/\s+/g, " ");
 const UNDECIDED = { bounds: ["lost-writes = 0", "availability >= 99.9%"] };
 
-describe("the first page of a study", () => {
+describe("the summary of a policy comparison", () => {
   test("calls policies undecided if they have missed no bound, and asks for more seeds", async () => {
     const lines = screenOf(await reportOn(UNDECIDED));
     expect(lines[0]).toBe(

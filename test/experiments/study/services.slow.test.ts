@@ -15,7 +15,7 @@ export const system = defineSystem({
 });
 `;
 
-test("a study of a service runs on the machines of its file, as its replay command does", async () => {
+test("a policy comparison runs a user's service on the machines that its system file defines", async () => {
   const folder = emptyFolder();
   const study = {
     name: "service",

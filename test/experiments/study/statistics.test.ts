@@ -11,7 +11,7 @@ const messages = measureByName("messages") as Measure;
 const lost = measureByName("lost-writes") as Measure;
 
 describe("confidence intervals over seeds", () => {
-  test("contain the true value in about 95% of studies", () => {
+  test("contain the true value in about 95% of repeated experiments", () => {
     let held = 0;
     for (let study = 0; study < 60; study++) {
       const draw = createDraw(study);
@@ -26,18 +26,21 @@ describe("confidence intervals over seeds", () => {
     expect(held).toBeLessThan(60);
   });
 
-  test.each([3, 5])("cover the true mean in over 9 of 10 studies with only %i seeds", (runCount) => {
-    const sampler = createSampler(runCount);
-    const covered = Array.from({ length: 300 }, (_, study) => {
-      const figures = Array.from({ length: runCount }, (_run, run): Figure => {
-        const draw = createDraw(study).at(run);
-        return { kind: "ratio", part: draw.uniform("a") + draw.uniform("b") + draw.uniform("c"), whole: 1 };
-      });
-      return sampler.estimate(messages, figures);
-    }).filter(({ low, high }) => low <= 1.5 && 1.5 <= high);
-    expect(covered.length).toBeGreaterThan(270);
-    expect(covered.length).toBeLessThan(297);
-  });
+  test.each([3, 5])(
+    "cover the true mean in over 90% of repeated experiments with only %i seeds",
+    (runCount) => {
+      const sampler = createSampler(runCount);
+      const covered = Array.from({ length: 300 }, (_, study) => {
+        const figures = Array.from({ length: runCount }, (_run, run): Figure => {
+          const draw = createDraw(study).at(run);
+          return { kind: "ratio", part: draw.uniform("a") + draw.uniform("b") + draw.uniform("c"), whole: 1 };
+        });
+        return sampler.estimate(messages, figures);
+      }).filter(({ low, high }) => low <= 1.5 && 1.5 <= high);
+      expect(covered.length).toBeGreaterThan(270);
+      expect(covered.length).toBeLessThan(297);
+    },
+  );
 
   test("have a higher upper limit after one observed loss than after none", () => {
     const high = (part: number): number => {

@@ -9,7 +9,7 @@ function reportIn(folder: string): StudyReport {
   return JSON.parse(readFileSync(join(folder, "small.json"), "utf8"));
 }
 
-test("a study stopped by Ctrl-C keeps the results of its finished seeds", async () => {
+test("a policy comparison stopped by Ctrl-C keeps the results of its finished seeds", async () => {
   const cwd = folderWith(SMALL_STUDY);
   const words = [bin, "explore", "small.yaml", "--seeds", "100000", "--out", "out"];
   // One signal, as a terminal sends it: without this flag `timeout` sends two.
@@ -28,7 +28,7 @@ test("a study stopped by Ctrl-C keeps the results of its finished seeds", async 
   expect(reportIn(join(cwd, "asked"))).toEqual({ ...part, isInterrupted: false });
 });
 
-test("Ctrl-C during the first of two studies reports that only one was run", async () => {
+test("Ctrl-C during the first of two policy comparisons reports that only one was run", async () => {
   const cwd = folderWith(SMALL_STUDY);
   const words = [bin, "explore", "small.yaml", "small.yaml", "--seeds", "100000"];
   const after = ["--foreground", "--preserve-status", "--signal", "INT", "8"];
@@ -51,7 +51,7 @@ test("a validation stopped by Ctrl-C reports how many parts were done", async ()
   expect(stderr).toMatch(/^interrupted after \d+ of \d+ parts\n$/);
 });
 
-test("a study prints its results and exits with 2 if it cannot write its output folder", async () => {
+test("a policy comparison prints its results and exits with 2 if it cannot write its output folder", async () => {
   const cwd = folderWith(SMALL_STUDY);
   writeFileSync(join(cwd, "file"), "");
   const { code, stdout, stderr } = await cli(["explore", "small.yaml", "--seeds", "2", "--out", "file"], {
@@ -62,7 +62,7 @@ test("a study prints its results and exits with 2 if it cannot write its output 
   expect(linesOf(stderr)).toEqual(["cannot write file: a part of the path is not a folder"]);
 });
 
-test("a study can replay a recorded request trace, and counts its unusable rows", async () => {
+test("a policy comparison replays a recorded request trace, and counts its unusable rows", async () => {
   const rows = Array.from({ length: 90 }, (_, i) => `${i},${i % 3 === 0 ? "set" : "get"},k${i % 5}`);
   const trace = "trace: { file: requests.csv, columns: { time: at, operation: op, key: key } }";
   const cwd = folderWith(SMALL_STUDY.replace("keys: 3", trace));
@@ -80,7 +80,7 @@ test("a study can replay a recorded request trace, and counts its unusable rows"
   });
 });
 
-test("--precision stops a study when the intervals are narrow enough, or reports the precision reached", async () => {
+test("--precision stops a policy comparison once the confidence intervals are narrow enough", async () => {
   const cwd = folderWith(SMALL_STUDY.replace("[read-p50, availability, messages]", "[messages]"));
   const wide = await cli(["explore", "small.yaml", "--seeds", "1000", "--precision", "40%"], { cwd });
   expect(wide).toMatchObject({ code: 0 });

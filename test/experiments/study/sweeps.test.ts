@@ -29,7 +29,7 @@ sweeps:
     plots: [availability]
 `;
 
-test("a sweep reports figures for each point and region, and labels its plots with units", async () => {
+test("a policy comparison over parameter ranges reports figures for each parameter value and region", async () => {
   const loaded = loadStudy(STUDY, "s.yaml", knownNames);
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
   const report = await explore(loaded.value, {
@@ -61,10 +61,13 @@ test.each([
   [", eu: { asia: 200ms }", "", /:16:.*no round-trip time between "eu" and "asia"/],
   ["wide: {", "wide: { cluster: { machines: 2 },", /:16:.*has no machine, and so no clients/],
   ["wide: {", "wide: { cluster: { zones: 3 },", /:16:.*cluster.zones has z1, z2, z3/],
-])("a sweep with %s changed to %s is rejected with the line number", (from, to, problem) => {
-  const loaded = loadStudy(STUDY.replace(from, to), "s.yaml", knownNames);
-  expect(loaded.ok ? [] : loaded.problems.map(renderProblem)).toEqual([expect.stringMatching(problem)]);
-});
+])(
+  "a policy comparison over parameter ranges, with %s changed to %s, is rejected with the line number",
+  (from, to, problem) => {
+    const loaded = loadStudy(STUDY.replace(from, to), "s.yaml", knownNames);
+    expect(loaded.ok ? [] : loaded.problems.map(renderProblem)).toEqual([expect.stringMatching(problem)]);
+  },
+);
 
 test("values that are far apart get a logarithmic axis, unless one is zero", () => {
   const ticks = (values: number[]) => scaleOf("read-p50", values, true).ticks.map(([, text]) => text);

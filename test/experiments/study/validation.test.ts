@@ -18,7 +18,7 @@ afterAll(() => letGo());
 
 const trials = Array.from({ length: 120 }, (_, trial) => trial);
 
-describe("the cache under the model of Bailis et al.", () => {
+describe("the cache with the message latencies published by Bailis et al.", () => {
   test.runIf(isFull)("with R = W = 1, reads the latest write as often as published", async () => {
     const setting = { model: disk, read: 1, write: 1, seed: 1 };
     const atOnce = await runTrials(cacheSystem, setting, trials, () => 0);

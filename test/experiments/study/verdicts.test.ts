@@ -98,7 +98,7 @@ test("a candidate is not recommended if a required metric could not be measured 
   expect(textOf(report)).toContain('quorum (plain) has no evidence for "origin-load < 5"');
 });
 
-describe("a study's recommended policy", () => {
+describe("the policy that a comparison recommends", () => {
   test("is replaced by the next candidate if it misses a bound on a fresh seed", async () => {
     const report = await reportOn(GAP, slowIn(40));
     expect(report.search).toMatchObject({ cheapest: "abd", isConfirmed: true });
@@ -171,7 +171,7 @@ describe("availability over a year", () => {
     [{ frequencies: { crsh: "1/day" } }, "crash"],
     [{ faults: { crash: CRASH } }, "no condition is left"],
     [{ faults: { ...YEAR.faults, other: CRASH } }, '"other" has faults or rate changes but no frequency'],
-  ])("rejects the invalid study fields %j", async (fields, message) => {
+  ])("rejects the invalid policy comparison fields %j", async (fields, message) => {
     await expect(yearOf(fields)).rejects.toThrow(message);
   });
 });

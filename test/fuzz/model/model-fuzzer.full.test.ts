@@ -119,15 +119,12 @@ test.each<[string, string, Open, RegExp]>([
     },
     /has room for 32 records, and was given 3\d/,
   ],
-])(
-  "the model fuzzer catches a cache that %s, and describes the cluster",
-  async (_, policy, open, expected) => {
-    const fuzzer = modelFuzzer({ policy, open });
-    let problem: string | null = null;
-    for (let number = 1; number <= CLUSTERS_MAX && problem === null; number++) {
-      problem = await fuzzer(() => number, createControlledClock());
-    }
-    expect(problem).toMatch(expected);
-    expect(problem).toMatch(/in a cluster of \d members? with \d cop(y|ies), .* after: /);
-  },
-);
+])("the model-based fuzzer detects a faulty cache that %s", async (_, policy, open, expected) => {
+  const fuzzer = modelFuzzer({ policy, open });
+  let problem: string | null = null;
+  for (let number = 1; number <= CLUSTERS_MAX && problem === null; number++) {
+    problem = await fuzzer(() => number, createControlledClock());
+  }
+  expect(problem).toMatch(expected);
+  expect(problem).toMatch(/in a cluster of \d members? with \d cop(y|ies), .* after: /);
+});

@@ -4,7 +4,7 @@ import { type Act, judgeRace, type Race } from "../../../sim/cache/fuzzers/model
 
 const span = (fromMs: number, untilMs: number) => ({ fromMs, untilMs });
 
-test("the model has a value as present before its earliest expiry and absent after its latest", () => {
+test("the fuzzer's reference cache expects a hit before a value's earliest possible expiry, and a miss after its latest", () => {
   const model = createModel(() => 5);
   model.write("k", "v", 100, span(10, 20));
   const presences = [span(20, 103), span(20, 104), span(120, 130), span(121, 130)];
@@ -88,6 +88,9 @@ test.each<[string, Partial<Race>, string | null]>([
     { isOnce: true, loads: [first, act("b", "two", 30, 100)] },
     "b called the loader 30 ms after a had done so",
   ],
-])("the model fuzzer accepts or rejects a race of loads and writes correctly when %s", (_, race, problem) => {
-  expect(judgeRace({ ...calm, ...race })).toBe(problem);
-});
+])(
+  "the model-based fuzzer gives the expected verdict on concurrent loads and writes when %s",
+  (_, race, problem) => {
+    expect(judgeRace({ ...calm, ...race })).toBe(problem);
+  },
+);

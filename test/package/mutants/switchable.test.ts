@@ -58,7 +58,7 @@ test("patches at different places can be enabled together", () => {
   expect(resultOf(code, [0, 1, 5])).toBe((100 - 20 + 6) * 3);
 });
 
-test("rivalsOf pairs injected bugs that change overlapping code", () => {
+test("two injected bugs that change overlapping code are listed as conflicting", () => {
   expect(rivalsOf(switched(PATCHES.slice(0, 4)))).toEqual([[2, 3]]);
 });
 

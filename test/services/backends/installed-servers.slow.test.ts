@@ -65,7 +65,7 @@ describe("Redis", () => {
     expect(await outputOf(plain, { f: "info" })).toMatch(/^os:0\r.*^used_memory_rss:0\r.* rbp=0 /ms);
   });
 
-  test("a value may be larger than the buffer of a socket", async () => {
+  test("a value larger than a socket's buffer round-trips", async () => {
     expect(await outputOf(plain, { f: "large" })).toBe(true);
   });
 

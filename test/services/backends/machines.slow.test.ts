@@ -116,7 +116,7 @@ test("a path that begins with two slashes keeps its first part", async () => {
   expect(answer).toEqual([expect.stringContaining("there is no route GET //v1/charges")]);
 });
 
-test("a route may return the same response each time", async () => {
+test("a mock route that returns the same response object twice answers both requests in full", async () => {
   const answer = ['{"paid":true}'];
   expect(await answersOf("same", '"GET /charge": () => same', "/charge")).toEqual([answer, answer]);
 });
@@ -153,7 +153,7 @@ test.each(
   expect(await answersOf(name, `"GET ${route}": ({ params }) => params`, path)).toEqual([answer, answer]);
 });
 
-test("a route gets all values of a name that a query or a form repeats", async () => {
+test("a mock route receives all values of a repeated query or form parameter", async () => {
   const file = fileOf(
     "repeated-names.sim.ts",
     `import { defineSystem, http } from "cache-sim/node";
@@ -172,7 +172,7 @@ export const system = defineSystem({
   expect(outcome.record.history[0]?.output).toEqual(["2", ["1", "2"], "4", ["3", "4"]]);
 });
 
-test("a mock service responds 400 to malformed JSON or URLs, and handles HEAD like GET", async () => {
+test("a mock service responds 400 to malformed JSON or URLs, and answers HEAD like GET without a body", async () => {
   const file = fileOf(
     "asked-badly.sim.ts",
     `import { defineSystem, http } from "cache-sim/node";
@@ -224,7 +224,7 @@ test.each([
   },
 );
 
-test("a mock service's failure rates may add up to exactly 1, not counting repeated webhooks", async () => {
+test("a mock service is accepted with failure rates that add up to exactly 1, not counting repeated webhooks", async () => {
   const trouble = "trouble: { busy: 0.2, broken: 0.4, slow: 0.3, lost: 0.1, repeated: 1 }";
   await expect(load(fileOf("all-trouble.sim.ts", shopWith(trouble)))).resolves.toBeDefined();
 });

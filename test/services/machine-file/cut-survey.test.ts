@@ -67,7 +67,7 @@ async function racesOf(limits: { writesMax?: number; writeMs?: number; onlyFirst
   return { ...defined(catalogs.find(({ scenario }) => scenario === "races")), sentCount };
 }
 
-test("with onlyFirstPairs, preparing a race search yields just the first request pairs and sends under half the requests", async () => {
+test("preparing only the first stage of a race search sends under half the requests of a full preparation", async () => {
   const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
   expect(first.pairs.map(({ routes }) => routes)).toEqual(
     TABLES.map((table) => [`POST /${table}`, `POST /${table}`]),
@@ -92,7 +92,7 @@ test("with little time, the race search tests only the routes that it has probed
   );
 });
 
-test("results of a race search's first stage are credited to the right routes once all request pairs are known", async () => {
+test("results of a race search's first stage are credited to the right routes once the full list of races is known", async () => {
   const [first, whole] = [await racesOf({ onlyFirstPairs: true }), await racesOf({})];
   const tally = { ...emptyTally, seedCount: 2, ...pairCounts(first, 1, { pairs: 1, orders: 4 }) };
   const verdicts = new Map([
@@ -110,7 +110,7 @@ test("results of a race search's first stage are credited to the right routes on
   ]);
 });
 
-test("a 12-second budget cuts the listing of request pairs short to leave time for the search", async () => {
+test("a short time budget stops the listing of requests to race early, to leave time for the search", async () => {
   const writesMax = 2 * (await racesOf({})).sentCount;
   const [short, long] = [
     await racesOf({ writesMax, writeMs: 12_000 / writesMax }),
@@ -120,7 +120,7 @@ test("a 12-second budget cuts the listing of request pairs short to leave time f
   expect(short.pairs.length).toBeGreaterThan(0);
 });
 
-test("if time runs out while listing request pairs, those found so far are kept and the unfinished route is named", async () => {
+test("if time runs out while listing requests to race, those found so far are kept and the unfinished route is named", async () => {
   const whole = await racesOf({});
   const cut = await racesOf({ writesMax: whole.sentCount - 1 });
   expect(cut.sentCount).toBeLessThan(whole.sentCount);

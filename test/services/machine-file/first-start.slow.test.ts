@@ -61,7 +61,7 @@ test.runIf(isFull).each([
 );
 
 test.runIf(isFull)(
-  "the partial-failure search starts from an empty database only in the trial that tests simultaneous startup",
+  "the partial-failure search starts from an empty database only when it tests simultaneous startup",
   async () => {
     files.fileOf("idle.mjs", "setInterval(() => {}, 60_000);");
     const { system, policy } = await systemOf(
@@ -76,7 +76,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a route survey cut short by the time budget is not cached", async () => {
+test("the result of probing a service's routes is not cached if the time budget cut the probing short", async () => {
   const subject = migratingService(files, "long", "env: { STEPS: 150 }");
   const registry = await files.load(subject);
   const task = { kind: "prepare", step: "survey", subject, scenarios: ["partial-failures"] } as const;

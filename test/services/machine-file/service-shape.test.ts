@@ -21,7 +21,9 @@ test.each([
   "2026-12-31 01:00+01:00",
   new Date(1_798_675_200_000),
   1_798_675_200_000,
-])("startsAt may be %s", (value) => expect(wallStartOf(value)).toBe(Date.UTC(2026, 11, 31)));
+])("a system's simulated start time is accepted as %s", (value) =>
+  expect(wallStartOf(value)).toBe(Date.UTC(2026, 11, 31)),
+);
 
 test.each([
   "2026-12-31T09:30:00",
@@ -31,7 +33,7 @@ test.each([
   1_798_675_200,
   new Date(Number.NaN),
   null,
-])("startsAt may not be %s", (startsAt) => {
+])("a system's simulated start time is rejected if given as %s", (startsAt) => {
   const system = { machines: { api: { program: "./server.js" } }, operations: {}, startsAt };
   expect(() => servicesOf("shop.sim.ts", { system })).toThrow(
     /system\.startsAt: expected a time .* with its zone/,

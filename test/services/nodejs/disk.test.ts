@@ -20,7 +20,7 @@ const runWith = async (seed: number) => {
   return { ...machines, said };
 };
 
-test("synced data survives a crash, while unsynced data may be truncated or lost", async () => {
+test("a crash keeps synced data, and truncates or loses unsynced data for some seeds", async () => {
   const kinds = new Set<string>();
   for (let seed = 1; seed <= 40; seed++) {
     const { kernel, world, said, ...machines } = await runWith(seed);
@@ -72,7 +72,7 @@ test("after a crash files that were written with `flush` are whole", async () =>
   }
 });
 
-test("a crash after a copy onto a file may leave neither the old content nor the new one", async () => {
+test("a crash after copying over a file leaves, depending on the seed, the old content, the new content or an empty file", async () => {
   const n1 = await fixture("copying.mjs");
   const found = new Set<string | undefined>();
   for (let seed = 1; seed <= 20; seed++) {
@@ -88,7 +88,7 @@ test("a crash after a copy onto a file may leave neither the old content nor the
   expect([...found]).toEqual(expect.arrayContaining(["\n", "new\n", "the old settings\n"]));
 });
 
-test("a killed process loses nothing that it wrote, but a later power cut may", async () => {
+test("unsynced writes survive a killed process, but not always a later power cut", async () => {
   const afterPowerCut = new Set<string | undefined>();
   for (let seed = 1; seed <= 8; seed++) {
     const { kernel, world, said, ...machines } = await runWith(seed);

@@ -87,7 +87,7 @@ describe("choosing which requests recorded from tests to replay", () => {
     },
   );
 
-  test("pairs the writes of one test, even if the test's second write was rejected", () => {
+  test("races the writes of one test against each other, even if the test's second write was rejected", () => {
     const tests = defined(source.ofTests);
     expect(tests.pairs).toMatchObject([
       [

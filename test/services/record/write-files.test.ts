@@ -40,7 +40,7 @@ test("a missing secret argument gets an empty entry in the env file, and a note"
   expect(notes).toEqual([expect.stringContaining("SHOP_ARGUMENT_1")]);
 });
 
-test("record warns about a host name that may contain a secret key", async () => {
+test("the record command warns about a host name that looks as if it contains a secret key", async () => {
   const copies = ["k3jx9qp2lmz8.db.example", "reports.example"].map((host) => ({
     peer: { protocol: "postgres", host, port: 5432, isTls: false } as const,
     file: "postgres.sql",

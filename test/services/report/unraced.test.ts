@@ -31,7 +31,7 @@ function reportOf(isJudged: readonly boolean[], why?: string) {
 
 const CAVEAT = ", but 1 route could not be raced against every rival";
 
-test('the report\'s "raced N of 2" counts a write route only once all its request pairs have been judged', () => {
+test("the report counts a write route as raced only once all its races have a verdict", () => {
   expect(reportOf([true])).toEqual(["clean", "raced 1 of 2", "", ""]);
   expect(reportOf([true, true])).toEqual(["clean", "raced 2 of 2", "", ""]);
 });
@@ -45,7 +45,7 @@ test("a write with no competing request is reported as not raced, with its route
   ]);
 });
 
-test("a write is reported as not raced if one of its request pairs has no verdict", () => {
+test("a write is reported as not raced if one of its races has no verdict", () => {
   expect(reportOf([true, false])).toEqual([
     "unraced",
     "raced 1 of 2",

@@ -3,7 +3,7 @@ import { untestedPairsLine } from "../../../sim/services/report/tested.ts";
 
 const row = (request: string, untested: number) => ({ request, held: 3, warned: 0, failed: 0, untested });
 
-test("the verdict names the requests of pairs that were not tried", () => {
+test("the verdict names the requests whose races were not tested", () => {
   expect(untestedPairsLine([row("POST /a", 2), row("PUT /b", 0), row("PUT /c", 1)])).toMatch(
     /^Not tried: pairs with POST \/a, PUT \/c that never overlapped/,
   );

@@ -134,7 +134,7 @@ test("the register model accepts calls to one store, and rejects two stores that
   await expect(run(system, (sim) => sim.program("n-1").get())).rejects.toThrow(/isKeyed: false/);
 });
 
-test("the fault sweep finds a failing partition during a call, and the reported fault replays it", async () => {
+test("systematic fault injection finds a partition that breaks a call, and the reported fault reproduces the failure", async () => {
   const options = { ...QUICK, system: { ...hasty, model: "register" }, scenario: "partition-heal" } as const;
   async function script(sim: SystemSim): Promise<void> {
     await sim.program("n-1").put("k", 1);
@@ -148,7 +148,7 @@ test("the fault sweep finds a failing partition during a call, and the reported 
   expect(replayed.report).toMatch(/\.html$/);
 });
 
-test("the fault sweep crashes a program before a call, and between the call's effect and response", async () => {
+test("systematic fault injection crashes a program before a call, and between the call's effect and response", async () => {
   const errors = new Set<string>();
   const options = { ...QUICK, system: hasty, scenario: "crash-restart", onUnchecked() {} } as const;
   const { summary } = await simulate(options, async (sim: SystemSim) => {
@@ -169,7 +169,7 @@ test("the fault sweep crashes a program before a call, and between the call's ef
   expect(summary).toBe("2 of 3 single faults");
 });
 
-test("the fault sweep tries a partition during a call even if a crash has already made that call fail", async () => {
+test("systematic fault injection tries a partition during a call even if a crash has already made that call fail", async () => {
   const scenario: ScenarioGiven = {
     name: "both",
     story: "Crashes, partitions and pauses.",

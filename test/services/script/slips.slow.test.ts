@@ -106,7 +106,7 @@ test("the register model rejects a script in which no key is both written and re
   await expect(running).rejects.toThrow(/no two calls wrote and read the same key/);
 });
 
-test("the fault sweep says why a partition cannot delay a call that waits for no message", async () => {
+test("systematic fault injection says why a partition cannot delay a call that waits for no message", async () => {
   const options = { ...QUICK, scenario: "partition-heal", onUnchecked() {} } as const;
   const { untried } = await simulate(options, (sim: SystemSim) => sim.program("n-1").stateOfLeader());
   expect(untried.find(({ outcome }) => outcome === "is late")?.reason).toMatch(/waits for no message/);

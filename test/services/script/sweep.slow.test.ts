@@ -30,7 +30,7 @@ async function chargesOnce(sim: SystemSim): Promise<void> {
 
 const QUICK = { scenario: "crash-restart", seeds: 1, report: false, onUnchecked() {} } as const;
 
-test("the fault sweep drops the response to a program's outgoing call, and the reported fault replays", async () => {
+test("systematic fault injection finds a bug by dropping the response to an outgoing call, and the reported fault reproduces it", async () => {
   const options = { ...QUICK, system: systemWith("lossy", "{ lost: 0.001 }") };
   const { faults } = (await simulate(options, chargesOnce).catch(
     (error: unknown) => error,

@@ -63,7 +63,7 @@ test("a race finding replays repeatably, and prints the settings that suppress i
   expect([ignored.code, ignored.stdout.includes(LOST)]).toEqual([0, false]);
 });
 
-test("a seed range beyond the last request pair exits with code 2", async () => {
+test("a seed range beyond the number of races to test exits with code 2", async () => {
   const { code, stderr } = await search(machineFile("visits", VISITS, FAILS), "--seeds", "5..9");
   expect([code, stderr]).toEqual([2, expect.stringContaining("request pair, and the last is 1")]);
 });
@@ -95,39 +95,36 @@ test("a sharded search finds a race on an in-memory limit through hand-written o
   expect(code).toBe(1);
 });
 
-test.runIf(isFull)(
-  "a two-stage race search gives the same report as one that starts with all request pairs",
-  async () => {
-    const file = machineFile(
-      "staged",
-      `operations: {
+test.runIf(isFull)("a two-stage race search gives the same report as a single-stage one", async () => {
+  const file = machineFile(
+    "staged",
+    `operations: {
        list: { run: async () => (await fetch("http://api/tickets")).json() },
        buy: { run: () => fetch("http://api/tickets", { method: "POST" }) },
        visit: { run: () => fetch("http://api/visits", { method: "POST" }) },
      }`,
-      FAILS,
-    );
-    const command = ["run", "races", "--system", file, "--output", "json=staged.json"];
-    const options = { cwd, hasProgress: true, env: { CACHE_SIM_CACHE: join(cwd, "staged-entries") } };
-    const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
-    expect([early.code, early.stdout]).toEqual([
-      1,
-      expect.stringContaining("the search ended before all of its pairs"),
-    ]);
+    FAILS,
+  );
+  const command = ["run", "races", "--system", file, "--output", "json=staged.json"];
+  const options = { cwd, hasProgress: true, env: { CACHE_SIM_CACHE: join(cwd, "staged-entries") } };
+  const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
+  expect([early.code, early.stdout]).toEqual([
+    1,
+    expect.stringContaining("the search ended before all of its pairs"),
+  ]);
 
-    // The first of these commands finds only the first pairs on disk, and the second finds the whole survey.
-    const reports = [];
-    for (const workers of ["1", "2"]) {
-      const { code, stdout, stderr } = await spawnCli([...command, "--workers", workers], options);
-      expect(stdout).toMatch(/Races: tried ([2-9]) of \1 pairs/);
-      const announced = stderr.match(/^no-races failed: npx cache-sim replay races .*$/gm) ?? [];
-      expect([code, announced.length > 0, new Set(announced).size]).toEqual([1, true, announced.length]);
-      reports.push((JSON.parse(readFileSync(join(cwd, "staged.json"), "utf8")) as { rows: unknown[] }).rows);
-    }
-    expect(reports[0]).toHaveLength(1);
-    expect(reports[0]).toEqual(reports[1]);
-  },
-);
+  // The first of these commands finds only the first pairs on disk, and the second finds the whole survey.
+  const reports = [];
+  for (const workers of ["1", "2"]) {
+    const { code, stdout, stderr } = await spawnCli([...command, "--workers", workers], options);
+    expect(stdout).toMatch(/Races: tried ([2-9]) of \1 pairs/);
+    const announced = stderr.match(/^no-races failed: npx cache-sim replay races .*$/gm) ?? [];
+    expect([code, announced.length > 0, new Set(announced).size]).toEqual([1, true, announced.length]);
+    reports.push((JSON.parse(readFileSync(join(cwd, "staged.json"), "utf8")) as { rows: unknown[] }).rows);
+  }
+  expect(reports[0]).toHaveLength(1);
+  expect(reports[0]).toEqual(reports[1]);
+});
 
 test("a rejected setup request ends the race search with the reason", async () => {
   const operations = `operations: { signIn: { run() { throw new Error("HTTP 401"); } } }`;

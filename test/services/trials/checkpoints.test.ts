@@ -98,7 +98,7 @@ const closing =
     return row?.["state"] === "open" ? write({ [table]: { ...row, state: "closed" } }) : 409;
   };
 
-test("a request pair's setup includes all earlier writes, even those that it does not reference", async () => {
+test("the setup for racing two requests includes all earlier writes, even those that they do not reference", async () => {
   const catalog = await racesOf(
     {
       deposit: creating("deposits"),
@@ -302,7 +302,7 @@ test.each([
   },
 );
 
-test("the race search pairs two requests that conflict only on the third row that one of them updates", async () => {
+test("the race search tests two requests that conflict only on the third row that one of them updates", async () => {
   const routes: Routes = {
     async fill({ write }) {
       for (const id of [1, 2, 3]) await write({ bins: { id, count: 0 } });
@@ -490,7 +490,7 @@ test.each([
   },
 );
 
-test("the race search also tests a route's second recorded request if only that one draws on a limited stock", async () => {
+test("the race search also tests a route's second recorded request if only that one uses up a limited stock", async () => {
   const take: Routes[string] = async ({ read, write, body }) => {
     const row = defined((await read("events")).find(({ id }) => id === body["id"]));
     const left = Number(row["left"]) - Number(body["sum"]);
@@ -709,7 +709,7 @@ test.each([
   [true, []],
   [false, [NO_RIVAL]],
 ])(
-  "the race search has two administrators leave a team at once, unless the second gets 403 (may leave: %s)",
+  "the race search has two administrators leave a team at once, unless the second gets 403 (allowed to leave: %s)",
   async (mayLeave, unraced) => {
     const routes: Routes = {
       async team({ write }) {

@@ -215,7 +215,7 @@ describe("choice of interleavings", () => {
   );
 });
 
-describe("choice of request pairs", () => {
+describe("choosing two requests to race", () => {
   const operation = (f: string, steps: string[], rest: Partial<Surveyed> = {}): Surveyed =>
     ({
       ...profile(steps, { f, tookMs: 2 }),
@@ -303,11 +303,11 @@ describe("choice of request pairs", () => {
     ["a read that only logs", operation("b", ["r t", "w ignored", "r t"], { isRead: true }), false],
     ["a read that stores", operation("b", ["r t", "w cache", "r t"], { isRead: true }), true],
     ["a write to memory", operation("b", [], { isRemembered: true }), true],
-  ])("a write is paired with another request only if they may conflict: %s", async (_, other, isPaired) => {
+  ])("a write is raced against another request only if they can conflict: %s", async (_, other, isPaired) => {
     expect((await namesOf([edit, other])).includes("a + b")).toBe(isPaired);
   });
 
-  test("a pair gets the setup requests of its second request, and a service restart if that keeps in-memory state", async () => {
+  test("a race includes the setup that its second request needs, and a service restart if that request keeps in-memory state", async () => {
     const later = operation("b", ["w t"], { before: [edit.request], isRemembered: true });
     expect((await pairsOf([edit, later])).at(-1)).toMatchObject({
       requests: ["a", "b"],
@@ -316,16 +316,16 @@ describe("choice of request pairs", () => {
     });
   });
 
-  test("each operation is paired with each later one, in order", async () => {
+  test("each operation is raced against each later one, in order", async () => {
     const names = await namesOf(["a", "b", "c"].map((f) => operation(f, ["r t", "w t"])));
     expect(names.slice(3)).toEqual(["a + b", "a + c", "b + c"]);
   });
 
-  test("pairs a write that has a setup request only with itself, not with the same write on another resource", async () => {
+  test("races a write that has a setup request only against itself, not against the same write on another resource", async () => {
     expect(await namesOf([{ ...edit, before: [requestOf("b")] }], ["resource=1"])).toEqual(["a + a"]);
   });
 
-  test("skips a write with one statement, and pairs a read with itself only if it makes at least three database calls", async () => {
+  test("skips a single-statement write, and races a read against itself only if it makes at least three database calls", async () => {
     const reads = [
       ["r t", "r t"],
       ["r t", "r t", "r t"],
@@ -334,7 +334,7 @@ describe("choice of request pairs", () => {
   });
 });
 
-test("enablersFor, which lists writes that may make a rejected request succeed, puts those on the same resource first", () => {
+test("among the writes that could make a rejected request succeed, those on the same resource are listed first", () => {
   const one = (f: string, input: string | null, rest = {}) => ({
     request: requestOf(f, f, input),
     isRead: false,

@@ -34,7 +34,7 @@ const [p, q, r, s, t, u, v, w] = ["p", "q", "r", "s", "t", "u", "v", "w"].map(ra
   string,
 ];
 
-test("two database states that differ only in random keys count as equal, unless their references differ", () => {
+test("two database states that differ only in random keys count as equal, unless their rows reference different rows", () => {
   expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w))).toBe(true);
   expect(areAlike(family(p, q), family(r, s), family(t, u), family(v, w, w))).toBe(false);
 });

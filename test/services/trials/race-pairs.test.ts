@@ -293,7 +293,7 @@ test("a suspected race is marked as unconfirmed if the service crashes in the se
   expect(await tried({ inTurn, race: () => stored(1, 1) })).toMatchObject({ isUnconfirmed: true });
 });
 
-test("a pair is untested if its sequential runs return different statuses when repeated", async () => {
+test("two requests are marked as not race-tested if running them in sequence gives a different status each time", async () => {
   let runCount = 0;
   const inTurn: Script["inTurn"] = (count) => ({ ...stored(count, 1), reads: [answer(200 + runCount++)] });
   expect(await tried({ inTurn, race: () => stored(1, 1) })).toMatchObject({
@@ -343,7 +343,7 @@ test.each<[string, Partial<Observation>]>([
   },
 );
 
-test("a pair is untested if its requests never overlap", async () => {
+test("two requests are marked as not race-tested if they never overlap", async () => {
   expect(await tried({ inTurn: counts, race: () => ({ isAsOrdered: false }) })).toEqual({
     orderCount: 0,
     isUntested: true,

@@ -33,15 +33,12 @@ describe("a quota in an expiring key", () => {
     },
   );
 
-  test.each([1, 3, 100])(
-    "of %i is not reported if updated atomically, and the search does not use it up again for each trial",
-    async (limit) => {
-      const { rules, log } = await search("races", quota(limit, "atomic"));
-      expect(rules).toEqual([]);
-      // The requests that lead up to the last unit are sent once.
-      expect(log.length - (limit - 1)).toBeLessThan(100);
-    },
-  );
+  test.each([1, 3, 100])("of %i is not reported as a race if it is updated atomically", async (limit) => {
+    const { rules, log } = await search("races", quota(limit, "atomic"));
+    expect(rules).toEqual([]);
+    // The requests that lead up to the last unit are sent once.
+    expect(log.length - (limit - 1)).toBeLessThan(100);
+  });
 
   test("with lost increments is not reported as a race if no request is ever refused for exceeding it", async () => {
     expect((await search("races", quota(Infinity, "overwrites"))).rules).toEqual([]);

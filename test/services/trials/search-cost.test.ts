@@ -39,7 +39,7 @@ async function confirmed(scenario: TrialScenario, routes: Routes) {
   return { pair, ...(await tryAll(routes, catalog, { pairs: [pair] })) };
 }
 
-describe("the reads that check a service's state after a trial", () => {
+describe("the reads that check a service's state after a race or fault", () => {
   /** It has a call of its own, so that only its answers show the cache. */
   const cached = (refills: boolean): Routes => ({
     ...base,
@@ -186,7 +186,7 @@ describe("the setup of a service that restarts for each attempt", () => {
   );
 });
 
-describe("prioritization of request pairs", () => {
+describe("prioritizing the requests to race", () => {
   const other = { calls: [], reads: new Set<string>(), writes: new Set(["a"]) };
   const read = (table: string, body?: string) =>
     call("A#1", "select", { reads: [table], ...(body && { body }) });
@@ -199,12 +199,9 @@ describe("prioritization of request pairs", () => {
     ["has a lock", [locked, write("a")], 1],
     ["reads after its write", [write("a"), read("a")], 0],
     ["reads something else", [read("b"), write("a")], 0],
-  ])(
-    "exposureOf rates a request by how likely its read is to be outdated by a race: one that %s",
-    (_, calls, exposure) => {
-      expect(exposureOf({ ...other, calls }, other)).toBe(exposure);
-    },
-  );
+  ])("a request is rated by how likely a race is to outdate its read: one that %s", (_, calls, exposure) => {
+    expect(exposureOf({ ...other, calls }, other)).toBe(exposure);
+  });
 
   test("a read-then-write request is searched before one with two writes", async () => {
     const catalog = await catalogOf("races", { "POST /b": defined(twoSteps["POST /a"]), ...counter });

@@ -104,7 +104,7 @@ describe("the partial-failure search", () => {
     expect(await rulesOf(inTwoSteps, { settings: { checks: { "all-or-none": "off" } } })).toEqual([]);
   });
 
-  test("in its first pass only marks trials as suspect, and reports no finding yet", async () => {
+  test("in its first pass only marks injected faults as suspect, and reports no finding yet", async () => {
     const { rules, pairs } = await search("partial-failures", inTwoSteps, { isSearch: true });
     expect([rules, pairs.map(({ isSuspect }) => isSuspect)]).toEqual([[], [true, true, true, false]]);
   });

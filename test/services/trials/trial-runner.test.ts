@@ -87,7 +87,7 @@ test("with endsAtRefusal, a sequence stops at the first rejected request", async
   expect(await statuses(false)).toEqual([200, 409, 200]);
 });
 
-test("a trial with the deletes option empties that table before its verification reads, and leaves no rows behind", async () => {
+test("a race test that is told to empty a table does so before its verification reads", async () => {
   const { observe, tables } = await opened();
   const { reads } = await observe([ADD, OTHER], { reads: [LIST], deletes: "a" });
   expect([reads[0]?.body, tables()]).toEqual([{ a: [] }, []]);
@@ -115,7 +115,7 @@ test("TrialRunner waits for back-to-back calls that follow the response", async 
   expect((await observe([ADD])).effects).toHaveLength(20);
 });
 
-test("writes made by a verification read do not count as a trial's effects, but are undone when it ends", async () => {
+test("writes made by a verification read do not count as effects of the tested requests, but are still undone", async () => {
   const { runner, tables } = await opened();
   const trial = new OpenTrial(runner);
   await trial.answerTo(trial.send(ADD));
@@ -126,7 +126,7 @@ test("writes made by a verification read do not count as a trial's effects, but 
   expect(tables()).toEqual([]);
 });
 
-test("a Redis key such as visits:7 that a verification read fills is not counted as an effect of the trial", async () => {
+test("a Redis key written by a verification read is not counted as an effect of the requests under test", async () => {
   const { site, runner } = await opened();
   site.calls.listen((call) => {
     if (call.to === "db")
@@ -147,7 +147,7 @@ test("OpenTrial.stepThrough returns the state after each write", async () => {
   expect(steps.map(({ effects }) => effects.map(({ row }) => row["state"]))).toEqual([["open"], ["done"]]);
 });
 
-test("a token that changes when the service restarts is reported with its original value, so that trials stay comparable", async () => {
+test("a token that changes when the service restarts is reported with its original value, so that results stay comparable", async () => {
   let startCount = 0;
   const { runner, observe } = await opened({
     "POST /b": ({ write }) => write({ b: { token: `token-of-start-${++startCount}` } }),
@@ -184,7 +184,7 @@ test("TrialRunner.open rejects if the service never listens", async () => {
   );
 });
 
-test("the inSecondAfter option starts a trial only once the clock has moved into a new second", async () => {
+test("a race test that asks for a new second starts only once the clock has moved into one", async () => {
   const { runner, observe } = await opened({
     ...ROUTES,
     "GET /a": ({ nowMs }) => Promise.resolve([Math.floor(nowMs() / 1000)]),
@@ -197,7 +197,7 @@ test("the inSecondAfter option starts a trial only once the clock has moved into
 });
 
 test.each([true, false])(
-  "the service is restarted after a trial or setup step only if its writes could not be undone (undone: %s)",
+  "the service is restarted after a race test or setup step only if its writes could not be undone (undone: %s)",
   async (isUndone) => {
     const steps = [
       (runner: TrialRunner) => new OpenTrial(runner).end(),
@@ -217,7 +217,10 @@ test.each([true, false])(
 test.each([
   [true, 2],
   [false, 0],
-])("a trial with warm-up set to %s sends %i extra reads before its own requests", async (warmsUp, count) => {
-  const { effects } = await (await opened()).observe([LIST], { warmsUpWith: warmsUp ? VISIT : undefined });
-  expect(effects).toHaveLength(count);
-});
+])(
+  "a race test with warm-up set to %s sends %i extra reads before its own requests",
+  async (warmsUp, count) => {
+    const { effects } = await (await opened()).observe([LIST], { warmsUpWith: warmsUp ? VISIT : undefined });
+    expect(effects).toHaveLength(count);
+  },
+);

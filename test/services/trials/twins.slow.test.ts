@@ -9,7 +9,7 @@ function search(scenario: string, variant: string, ...flags: string[]) {
 }
 
 // This test comes first, because a survey that is already on disk is used whole.
-test("--fail-fast stops at the first failing request pair, and marks the report as partial", async () => {
+test("--fail-fast stops at the first race found, and marks the report as partial", async () => {
   const { code, stdout } = await search("races", "buggy", "--fail-fast");
   expect(code).toBe(1);
   expect(stdout).toContain("--seed 1");

@@ -145,7 +145,7 @@ test("a note on a skipped command inside a function names both its line and the 
   ]);
 });
 
-test("a headers file may have CRLF line endings", () => {
+test("a curl headers file with CRLF line endings is parsed correctly", () => {
   const [request] = parseCurl("curl http://a/b -H @headers.txt", () => "X-A: 1\r\nX-B: 2\r\n");
   expect(request).toHaveProperty("headers", { "x-a": "1", "x-b": "2" });
 });

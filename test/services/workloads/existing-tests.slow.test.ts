@@ -5,7 +5,7 @@ import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const { fileOf, load } = createServiceFiles();
 
-test("an existing test may fail during a fault, but must pass again afterwards", async () => {
+test("a user's existing test is reported only if it keeps failing after the fault has ended", async () => {
   const { plan, options } = await drawn("./examples/existing-tests/counter.sim.ts", "aimed-faults");
   const hit = (effect: "crash" | "lose", target: string) =>
     run(

@@ -41,7 +41,7 @@ describe("a service that serves its OpenAPI document", () => {
     expect((await run({ ...plan, faults: [] }, options)).violations).toEqual([]);
   });
 
-  test("may create a resource that its creator cannot read, without a violation", async () => {
+  test("causes no violation by creating a resource that its creator cannot read", async () => {
     const { plan, options } = await drawn(`${TRACKER}#correct`, "calm");
     const draft = {
       id: "c1#1",

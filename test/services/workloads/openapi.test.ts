@@ -24,7 +24,7 @@ const taking = (schema: unknown, type = "application/json"): Route =>
   routeOf({ requestBody: { content: { [type]: { schema } } } });
 
 describe("an OpenAPI document", () => {
-  test("may be split across files in UTF-8 or UTF-16", () => {
+  test("is loaded from several files in UTF-8 or UTF-16", () => {
     const folder = writeProject({
       "my api/main.yaml": '\uFEFFopenapi: 3.0.0\r\npaths: { $ref: "pâths.yml#/all" }\r\n',
     });

@@ -103,7 +103,7 @@ test.each(["has isOneOf", "lacks isOneOf", "is refused"])(
   },
 );
 
-test("a GraphQL schema may be split across files, and a syntax error is reported with its location", () => {
+test("a GraphQL schema split across files is merged, and a syntax error is reported with its location", () => {
   const folder = writeProject({
     "a.graphql": "\uFEFFextend type Mutation { add: Int @auth }\r\ntype Query { a: Int }",
     "b.graphql": "type Query { b: Int }",

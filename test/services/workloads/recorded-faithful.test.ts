@@ -102,7 +102,7 @@ test.each([
     "user /login, user2 /login, user /notes, user /refunds, user2 /notes, user2 /tags",
   ],
 ])(
-  "after recording %j, recording %j as a second user keeps a repeated request twice only if others may depend on it",
+  "after recording %j, a second user's %j keeps a repeated request only if later requests could depend on it",
   async (first, second, expected) => {
     const steps = await stepsOf(...sessionOf(0, first), ...sessionOf(1, second));
     expect(steps.map(({ account, path }) => `${account} ${path}`).join(", ")).toBe(expected);

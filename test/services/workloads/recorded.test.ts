@@ -108,7 +108,7 @@ describe("a HAR file that Playwright has written", () => {
 });
 
 describe("the HAR importer", () => {
-  test("handles base64 bodies, form params, pseudo-headers and requests without a response", async () => {
+  test("imports a recording with base64 bodies, form parameters, pseudo-headers and unanswered requests", async () => {
     const created = entry("POST /notes", undefined, "", { headers: { ":authority": "shop.example.org" } });
     const { requests } = await written(
       harOf(

@@ -152,11 +152,11 @@ describe("a response", () => {
     { allOf: [needs("password"), { oneOf: [ref("Account")] }] },
     { ...ref("Account"), oneOf: [needs("password"), needs("token")] },
     { ...ref("Account"), not: needs("password") },
-  ])("may lack the writeOnly field of %j", (schema) => {
+  ])("is valid without the writeOnly field of %j", (schema) => {
     expect([described(schema).fits({}), described(schema, "3.0.3").fits({})]).toEqual([true, true]);
   });
 
-  test("may omit a nested required field that another allOf branch marks as writeOnly", () => {
+  test("is valid without a nested required field that another allOf branch marks as writeOnly", () => {
     const allOf = [ref("Account"), needs("password")].map((items) => ({ properties: { users: { items } } }));
     expect(described({ allOf }).fits({ users: [{}] })).toBe(true);
   });

@@ -31,7 +31,7 @@ test.each(
   expect(parseScript(scriptText(steps))).toEqual(steps);
 });
 
-test("an empty YAML field stays empty, an alias keeps leading zeros, and a query name may repeat", () => {
+test("a request written in YAML is sent with its empty fields, leading zeros and repeated query names intact", () => {
   expect(sent("query: { a: &zip 007 }\nform:\n  note:\n  zip: *zip", "POST /a/01?t=1&t=02")).toMatchObject({
     target: "/a/01?t=1&t=02&a=007",
     body: "note=&zip=007",

@@ -204,7 +204,7 @@ expect:
     expect(problemsIn(`expect: [${bound}]\n`)).toEqual([expect.stringMatching(expected)]);
   });
 
-  test("a ratio may be written as a plain fraction", () => {
+  test("a ratio written as a plain fraction is accepted", () => {
     const bounds =
       "stale-hits < 0.05, lost-writes = 0, availability = 1, availability >= 1, hit-ratio < 100%";
     expect(problemsIn(`expect: [${bounds}]\n`)).toEqual([]);

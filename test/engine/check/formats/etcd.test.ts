@@ -85,7 +85,7 @@ test("revoking an etcd lease deletes its keys, even with a 19-digit lease id", a
   expect(await check(text)).toMatchObject({ verdict: "linearizable", model: "etcd" });
 });
 
-test("a failed etcd request may have taken effect only if a revision is unaccounted for", async () => {
+test("a failed etcd request is accepted as applied only if a revision is otherwise unaccounted for", async () => {
   const lost = [put("x", "2"), failed] as [object, object];
   const first = [put("x", "1"), done(2)] as [object, object];
   expect(await verdictOf(first, lost, [range("x"), found(2, ["x", "1", 2])])).toBe("linearizable");
@@ -141,7 +141,7 @@ test("compares long etcd values by hash, and rejects an unknown request type wit
   );
 });
 
-test("a failed etcd put may have written the same value as another put", async () => {
+test("an etcd history is linearizable when a failed put explains a new revision with an unchanged value", async () => {
   const before: [object, object][] = [
     [put("x", "1"), done(2)],
     [put("x", "1"), failed],
@@ -150,7 +150,7 @@ test("a failed etcd put may have written the same value as another put", async (
   expect(await verdictOf(...before, [range("x"), found(3, ["x", "2", 3])])).toBe("violation");
 });
 
-test("an etcd read may request a past revision, but not a future one", async () => {
+test("an etcd read of a past revision is accepted, and a read of a future one is a violation", async () => {
   const before: [object, object][] = [
     [put("x", "1"), done(2)],
     [put("x", "2"), done(3)],

@@ -92,12 +92,15 @@ describe("a Jepsen log", () => {
     );
   });
 
-  test.each(['"till 2"', "till 2", "кассир-2", "10.0.0.2:5000"])("may name a client %s", async (name) => {
-    const [client] = await read(operations.map((line) => `${line.replace(/^\d/, name)}\n`).join(""));
-    expect(client?.process).toBe(name.replaceAll('"', ""));
-  });
+  test.each(['"till 2"', "till 2", "кассир-2", "10.0.0.2:5000"])(
+    "is read with the client name %s",
+    async (name) => {
+      const [client] = await read(operations.map((line) => `${line.replace(/^\d/, name)}\n`).join(""));
+      expect(client?.process).toBe(name.replaceAll('"', ""));
+    },
+  );
 
-  test("may contain multi-line entries, stack traces, named clients and nemesis events", async () => {
+  test("is read correctly despite multi-line entries, stack traces and fault injector events", async () => {
     const text = [
       "$ lein run test",
       "2025-03-01 10:00:00,001{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:",
@@ -180,7 +183,7 @@ describe("an EDN history", () => {
     expect((await read(text)).map(brief)).toEqual(expected);
   });
 
-  test("may contain every EDN value type, with keywords and symbols read as strings", async () => {
+  test("is parsed with every EDN value type, with keywords and symbols read as strings", async () => {
     const value =
       '[nil true -2 +3 1.5 2e3 4N 5M :a/b c "x\\n\\"}" \\a {:k [1], "l" 2} #{1} #inst "z" #_ 9 ()]';
     const [operation] = await read(`{:process 0 :type :invoke :f :add :value ${value}}`);
@@ -212,7 +215,7 @@ describe("an EDN history", () => {
     expect(await inputOf("[10 9]")).toEqual([10, 9]);
   });
 
-  test("may have named clients and timestamps beyond double precision", async () => {
+  test("is read correctly with named clients and timestamps beyond double precision", async () => {
     const at = (ns: string) => `:time 17000000000000${ns}`;
     const text = `{:process "till-2" :type :invoke :f :read ${at("00100")}}
       {:process :shop/a :type :invoke :f :read ${at("00200")}} {:process "till-2" :type :ok :f :read :value 3/2 ${at("00450")}}`;
@@ -225,7 +228,7 @@ describe("an EDN history", () => {
     ]);
   });
 
-  test("may contain a printed Clojure object as the result of a write, but not of a read", async () => {
+  test("is accepted with a printed Clojure object as a write's result, but rejected with one as a read's", async () => {
     const text = (f: string) =>
       `{:process 0 :type :invoke :f ${f}} {:process 0 :type :ok :f ${f} :value #object[shop.Row 0x1f "r"]}`;
     const check = async (f: string) => await checkBytes(bytes(text(f)), "h", {});
@@ -297,7 +300,7 @@ describe("history events in JSON", () => {
     ]);
   });
 
-  test("may have fractions with many digits", async () => {
+  test("keep every digit of a long fraction", async () => {
     const event = { process: 0, type: "invoke", f: "write", value: 0.1 + 0.2 };
     expect(await read(JSON.stringify(event))).toMatchObject([{ input: 0.30000000000000004 }]);
   });

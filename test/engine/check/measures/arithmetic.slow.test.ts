@@ -382,7 +382,7 @@ describe("hits", () => {
     { get: 9, set: 1 },
     { get: 1, set: 9 },
   ])(
-    "two of three reads miss a write until its messages arrive after 50 ms, with the mix %j",
+    "two of three reads miss a write until its messages arrive, with the operation weights %j",
     async (mix) => {
       const network = { latency: { kind: "constant", delay: "50ms" } };
       const workload = { clients: 6, rate: "200/s", keys: 20, mix };

@@ -30,7 +30,7 @@ test.each([
   expect(found).toBeLessThanOrEqual(exact * 1.001);
 });
 
-test("a study's confidence interval weights histogram buckets by their counts", () => {
+test("a latency percentile's confidence interval weights histogram buckets by their counts", () => {
   const { value, low, high } = createSampler(2).estimate(measureByName("read-p50") as Measure, [
     histogram,
     histogram,

@@ -87,7 +87,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])(
       });
     });
 
-    test("agrees with brute force when misses may be evictions", () => {
+    test("agrees with brute force when misses count as possible evictions", () => {
       const counts = tally(fc.oneof(garbage(options), damaged(options)), (history) => {
         const truth = isLinearizable(history, "evictable");
         expect(holds(evictable, history)).toBe(truth);

@@ -91,7 +91,7 @@ describe.each([{ hasTtl: false }, { hasTtl: true }])(
   },
 );
 
-test("with clock skew, a regular register may miss a value up to twice the skew before its expiry", () => {
+test("with clock skew, the regular-register check accepts a miss up to twice the skew before a value's expiry", () => {
   fc.assert(
     fc.property(
       garbage({ hasTtl: true, operationsMax: 6 }),

@@ -61,7 +61,7 @@ function cutAt(problem: SearchProblem, operation: number, isBefore: boolean): Se
   };
 }
 
-describe.each(Object.keys(VOCABULARIES))("histories of the model %s", (name) => {
+describe.each(Object.keys(VOCABULARIES))("histories of the data type %s", (name) => {
   const model = modelByName(name) as Model;
 
   test("get the same verdict from brute force and both searches, whether run at once or in steps", () => {

@@ -64,7 +64,7 @@ test("polling a failed or uncommitted send is an anomaly", async () => {
   expect(await anomaliesOf(sequence(own))).toEqual(["precommitted-read"]);
 });
 
-test("a log may start with the messages in --initial, which need not be polled", async () => {
+test("the messages in --initial count as already in the log, and need not be polled", async () => {
   const text = sequence(poll("[1 7]"), send(1, 5, 2), poll("[2 5]"));
   expect(await anomaliesOf(text)).toEqual(["unexpected-message"]);
   const initial = {
@@ -82,7 +82,7 @@ test("a log may start with the messages in --initial, which need not be polled",
   );
 });
 
-test("a value may appear in a log as often as it was sent, but not more", async () => {
+test("the log checker accepts a value as often as it was sent, and reports any further copy as a duplicate", async () => {
   const failed = edn("0 invoke send [[:send 1 5]]", "0 fail send [[:send 1 5]]");
   expect(await anomaliesOf(sequence(send(1, 5, 0)) + failed + sequence(poll("[0 5]")))).toEqual([]);
   expect(await anomaliesOf(sequence(send(1, 5, 0), send(1, 6, 1), poll("[1 6]")) + failed)).toEqual([

@@ -63,7 +63,7 @@ test("a set that loses an add is serializable but not strictly serializable", as
   });
 });
 
-test("a set may start with the elements in --initial, and losing one is a violation", async () => {
+test("a set starts with the elements in --initial, and losing one is a violation", async () => {
   const level = levelNamed("strict-serializable");
   const check = async (initial: Data | undefined, ...reads: readonly string[]) => {
     const text = sequence("add 3", ...reads.map((found) => `read nil -> ${found}`));
@@ -76,7 +76,7 @@ test("a set may start with the elements in --initial, and losing one is a violat
   expect(await check(1, "[1 3]")).toBe("--initial: expected a list of values, as [1 2], got 1");
 });
 
-test("balances with cents add up, though their floating-point sums differ", async () => {
+test("the bank checker accepts correct balances with cents despite floating-point rounding", async () => {
   const reads = ["read -> {0 0.30M, 1 0}", "read -> {0 0.10M, 1 0.20M}", "read -> {0 1000.40M, 1 -1000.10M}"];
   const totals = { expect: "totals", allowsOverdraft: true } as const;
   expect(await judge(sequence(...reads), totals)).toMatchObject({ verdict: "valid" });

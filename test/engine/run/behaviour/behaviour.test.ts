@@ -40,7 +40,7 @@ describe("the behaviour coverage of a run", () => {
     expect(story("n1", "n2").features).toEqual(["fault/crash", "state/health healthy>degraded"]);
   });
 
-  test("grows when a write happens during a new partition, but not when the same write repeats", () => {
+  test("grows when a write happens during a new partition, but not when the same write is simply made again", () => {
     const calm = new BehaviourRecorder();
     calm.booted("n1", 1);
     calm.noted("n1", note("write"));

@@ -14,6 +14,6 @@ test.each<[Partial<PairResult>, boolean]>([
   [{ warning: "It is slow." }, false],
   [{ races: [{ ...COUNT, warned: 1, untested: 0 }] }, false],
   [{ faults: [{ ...COUNT, fault: "kill", failed: 1 }] }, false],
-])("whether a request pair with the result %j counts as tested and clean is %s", (result, expected) => {
+])("a race test with the result %j counts as passed: %s", (result, expected) => {
   expect(hasHeld({ orderCount: 2, isSuspect: false, ...result })).toBe(expected);
 });

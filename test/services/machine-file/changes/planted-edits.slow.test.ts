@@ -36,7 +36,7 @@ async function search(scenario = "races") {
   return { ...ended, unchanged, searched: namesOf(table), failed, warnings };
 }
 
-test("--changed first searches all request pairs, then only those of an edited handler", async () => {
+test("--changed first searches all routes for races, then only the route whose handler was edited", async () => {
   expect(await search()).toMatchObject({
     code: 0,
     unchanged: 0,
