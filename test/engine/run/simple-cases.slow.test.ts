@@ -48,17 +48,35 @@ test.each([
 );
 
 test("only the kinds of messages that the fault causes are lost", async () => {
-  const { behaviour } = await runCase(systemWith(), FILE, "a follower is cut off and messages are lost");
+  const { behaviour, record } = await runCase(
+    systemWith(),
+    FILE,
+    "a follower is cut off and messages are lost",
+  );
   expect(behaviour.features.filter((each) => each.startsWith("case-lost/"))).toEqual([
     "case-lost/remove",
     "case-lost/removed",
   ]);
+  expect(record.plan.faults[0]).toHaveProperty(
+    "story",
+    expect.stringMatching(/"remove" from n\d to n\d was lost/),
+  );
 });
 
 test("a case of the leader is not counted for a policy without leaders", async () => {
   const name = "the leader is cut off while idle";
   const { behaviour } = await runCase(cacheSystem, "abd", name);
   expect(behaviour.features.filter((each) => each.startsWith("case"))).toEqual([`case-begun/${name}`]);
+});
+
+test("an edited plan cannot make a policy lose data if it does not support disk loss", async () => {
+  const system = systemWith();
+  const plan = planOfCase(system, FILE, "the leader is cut off while idle");
+  const listed = { role: "leader", fault: "crash", moment: "idle" } as const;
+  const faults = plan.faults.map((fault) => ({ ...fault, case: listed }));
+  const { record, statistics } = await run({ ...plan, faults }, { system, invariants });
+  expect(statistics.crashCount).toBe(0);
+  expect(record.missedFaults).toHaveLength(1);
 });
 
 test("a failing case can be shrunk, and its explanation names the case", async () => {

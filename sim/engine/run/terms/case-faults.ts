@@ -59,6 +59,7 @@ export function loseUnusualMessages({ system, kernel, world, observed }: Simulat
     if (usualKinds.has(kind) || lost.has(`${from} ${to} ${kind}`)) return;
     lost.add(`${from} ${to} ${kind}`);
     observed.behaviour.happened(`case-lost/${kind}`);
+    if (actual?.kind === "term") actual.story += `; "${kind}" from ${from} to ${to} was lost`;
     message.lose();
   };
 }

@@ -77,8 +77,8 @@ export class CaseRun {
   private *steps(listed: SimpleCase): Steps {
     const { simulation, term, members } = this;
     const { observed, nodes, system } = simulation;
-    if (members.length < 2 || !system.workload.progress || system.workload.audit === null) return;
-    yield* this.warmUp(listed);
+    if (members.length < 2 || system.workload.audit === null || this.writeOf(term.id) === undefined) return;
+    if (!(yield* this.warmUp(listed))) return;
     if (listed.loses === true) loseUnusualMessages(simulation, term);
     yield this.atEach(members, "read");
     const leader = this.findLeader() ?? members[0] ?? "";
@@ -113,15 +113,18 @@ export class CaseRun {
     }
   }
 
-  /** Writes the key, and waits until all machines have joined. Only then may one of them lose its data. */
-  private *warmUp({ role, fault }: SimpleCase): Steps {
-    const { plan, kernel, nodes, budget } = this.simulation;
+  /** Writes the key, and waits until all machines have joined. @returns false if the case would lose data that it may not lose */
+  private *warmUp({ role, fault }: SimpleCase): Steps<boolean> {
+    const { plan, kernel, nodes, budget, guarantees } = this.simulation;
+    const crashes = role === "restarted" || fault === "crash" || fault === "restart";
+    const forgets = fault === "disk-loss" || (crashes && !budget.isDurable);
+    if (forgets && guarantees?.supports?.diskLoss === false) return false;
     yield this.atEach(this.members.slice(0, 1), "write");
     // A policy may not report its recovery, so also wait for a deadline before data is lost, and after an earlier case.
-    const forgets = !budget.isDurable && (role === "restarted" || fault === "crash" || fault === "restart");
-    if (forgets || fault === "disk-loss" || this.term !== plan.faults[0]) yield this.sleep(plan.deadlineMs);
+    if (forgets || this.term !== plan.faults[0]) yield this.sleep(plan.deadlineMs);
     const isStarting = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === false;
     yield* this.waitWhile(() => kernel.inspect(() => this.members.some(isStarting)));
+    return true;
   }
 
   /** @returns whether the moment came. A write that ends before any message has arrived was never under way */
@@ -227,15 +230,18 @@ export class CaseRun {
     };
   }
 
+  private writeOf(id: string): object | undefined {
+    const { plan, system } = this.simulation;
+    const operations = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id));
+    return operations?.find(({ f }) => f !== system.workload.audit);
+  }
+
   private call(access: Access, machine: string, done: OnResponse = () => {}, insists = false): void {
     const { plan, system, kernel, nodes, clients } = this.simulation;
     const { key, id: term, waitMs } = this.term;
     const client = `${insists ? PROGRESS_CLIENT : ""}${term}c${++this.callCount}`;
-    const attempt = (id: string): PlanOperation => {
-      const [write] = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id)) ?? [];
-      const choice = access === "write" ? write : { f: system.workload.audit };
-      return { id, client, key, atMs: 0, ...choice } as PlanOperation;
-    };
+    const choiceOf = (id: string) => (access === "write" ? this.writeOf(id) : { f: system.workload.audit });
+    const attempt = (id: string) => ({ id, client, key, atMs: 0, ...choiceOf(id) }) as PlanOperation;
     const untilUs = kernel.nowUs + Math.round((plan.progress?.limitMs ?? waitMs) * 1000);
     if (insists) clients.insist(attempt, `${client}#1`, machine, untilUs, done);
     else if (!nodes.has(machine)) done(false);
