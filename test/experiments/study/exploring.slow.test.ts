@@ -59,7 +59,7 @@ describe("running a policy comparison", () => {
 
   test("gives paired differences from the baseline, and no violated guarantee", () => {
     const [abd, quorum, seed] = report.rows;
-    expect(abd?.differences.map(({ value }) => value)).toEqual([0, 0, 0, 0, 0]);
+    expect(abd?.differences.map(({ value }) => value)).toEqual([0, 0, 0, 0, 0, 0]);
     const [own, base, paired] = [quorum?.estimates[0], abd?.estimates[0], quorum?.differences[0]];
     expect(paired?.value).toBeCloseTo((own?.value ?? 0) - (base?.value ?? 0));
     expect(seed?.broken.every(({ isPromised }) => !isPromised)).toBe(true);
