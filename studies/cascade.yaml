@@ -5,6 +5,7 @@ story: >
   If one cache node or all of them restart at peak load, does the database survive? Do we need replicas, a journal,
   or a limit on loads?
 scenario:
+  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: 3 }
   origin: { concurrency: 3, serviceTime: 500ms, abandoned: finish }
   application: { timeout: 2s, warm: 50 }

@@ -5,6 +5,7 @@ story: >
   How many of three replicas should answer a read, and how many should confirm a write? Every pair of R and W is
   compared with majorities on both sides, on a network of one data centre and on a wide one.
 scenario:
+  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: [n1, n2, n3, n4], replication: 3 }
   workload: { clients: 4, rate: 50/s, keys: 10, mix: { get: 6, set: 4 }, deadline: 2s }
   phases: { safety: 4s, settle: 3s, audit: 5s }

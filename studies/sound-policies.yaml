@@ -4,6 +4,7 @@ story: >
   What does a policy that promises something cost, and what does the plain design break that promises nothing? Both
   kinds meet the same partitions and the same crashes.
 scenario:
+  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: 5, replication: 3 }
   workload: { clients: 5, rate: 10/s, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }

@@ -4,6 +4,7 @@ story: >
   Which policy suits which load, read share, contention and distance, and how long does a failed machine stop writes?
   Three machines with one core each hold every key, and have the same number of clients.
 policies: [abd, quorum, paxos, multi-paxos, multi-paxos(reads=lease), chain, chain(craq=1)]
+cost: messages
 seeds: 3
 measures: [availability, hit-ratio]
 scenario:

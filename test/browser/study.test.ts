@@ -48,7 +48,7 @@ describeInBrowser("the page of a study, from a file", () => {
     for (const name of ["near, partitions", "far, partitions"]) {
       const section = page.locator("section", { has: page.getByRole("heading", { name, exact: true }) });
       expect(await section.locator("tbody tr").count()).toBe(2);
-      expect(await section.locator("figure").count()).toBe(9);
+      expect(await section.locator("figure").count()).toBe(7);
       expect(await section.locator("rect.band").count()).toBeGreaterThan(10);
     }
     expect(complaints).toEqual([]);

@@ -1,6 +1,6 @@
 /** Describes what a study simulates, so that its report can be read without the study's file. */
 import { networkText } from "../../campaign/report/run/plan-summary.ts";
-import { count, counted } from "../../campaign/report/text/units.ts";
+import { counted } from "../../campaign/report/text/units.ts";
 import { listed } from "../../engine/check/wording.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 import { clientCounts } from "../../engine/plan/scenario/client-places.ts";
@@ -55,6 +55,12 @@ export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondi
     ...Object.keys(SECTIONS).flatMap((section) => variants(section, conditions)),
     ...named("Faults", faults, (part, name) => fieldsText(part) + howOften(name)),
     ...quoted("Faults", faults === undefined ? fieldsText(scenario["faults"]) : ""),
+    ...quoted(
+      "Failures of each node",
+      input.nodeFailures === undefined
+        ? ""
+        : `${Number(input.nodeFailures.rate.toPrecision(3))} a year, for ${Number((input.nodeFailures.repair / 3_600_000).toPrecision(3))} h each time`,
+    ),
     ...quoted("Also set", rest("")({ ...scenario, faults: [] })),
     ...named("Also set in", clusters, rest("cluster.")),
     ...named("Also set in", networks, rest("network.")),
@@ -109,7 +115,7 @@ function workloadText(scenario: Scenario): string {
     trace === undefined
       ? `${load} (${shares.join(", ")}), ${counted(sample?.realKeys ?? keys.length, "key")}`
       : "a recorded trace";
-  return `${counted(clients, "client")}${places.length === 0 ? "" : ` (${places.join(", ")})`}, ${requests}, deadline ${count(deadlineMs)} ms`;
+  return `${counted(clients, "client")}${places.length === 0 ? "" : ` (${places.join(", ")})`}, ${requests}, deadline ${deadlineMs} ms`;
 }
 
 /** Quotes a part of the study's file on one line, without its secrets, as in "crash (count 1, lasts 2s..6s)". */

@@ -101,7 +101,7 @@ export interface Curves {
   readonly faulty: readonly number[];
 }
 
-export const AGE_BINS = 16;
+const AGE_BINS = 16;
 export const TIME_BINS = 40;
 
 /**

@@ -5,7 +5,7 @@ import { knownNames } from "../../../sim/cli/known.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { studyMarkdown } from "../../../sim/experiments/report/study/exports.ts";
 import { studyPage } from "../../../sim/experiments/report/study/page.ts";
-import { plotsOf } from "../../../sim/experiments/report/study/plots.ts";
+import { plotsOf, timePlotsOf } from "../../../sim/experiments/report/study/plots.ts";
 import { renderStudy, verdictLines } from "../../../sim/experiments/report/study/screen.ts";
 import { seriesOf } from "../../../sim/experiments/report/study/series.ts";
 import { type Figure, ratio } from "../../../sim/engine/check/measures/measure.ts";
@@ -130,6 +130,35 @@ describe("the summary of a policy comparison", () => {
     expect(JSON.stringify(report)).not.toContain("letmein");
   });
 
+  test("gives the CPU costs, the tolerated failures and the winner's configuration in every format", async () => {
+    const plain = await reportOn({ bounds: ["lost-writes = 0"] });
+    const capacity = { costs: "shipped", error: 0.5, utilisation: 0.12, isNearSaturation: false } as const;
+    const tolerance = { readNodes: 2, writeNodes: 1, readZones: 0, writeZones: 0 };
+    const report: StudyReport = {
+      ...plain,
+      rows: plain.rows.map((row) => ({ ...row, capacity, tolerance })),
+      deployments: [
+        {
+          conditions: ["all"],
+          serverConfig: "policy: abd\n",
+          libraryCode: "createCache()",
+          caveats: ["No such setting."],
+        },
+      ],
+    };
+    const page = studyPage(report, { studyFile: "s.yaml", pageOf: () => null }).replaceAll("<wbr>", "");
+    for (const text of [flat(screenOf(report)), studyMarkdown(report, "s.yaml"), page]) {
+      for (const fact of [
+        "shipped CPU costs (error 50%), the busiest node uses 12%",
+        "reads 2 nodes, writes 1 node",
+        "policy: abd",
+        "createCache()",
+        "No such setting.",
+      ])
+        expect(text).toContain(fact);
+    }
+  });
+
   test("fits one screen with 90 candidates and 12 bounds, and says what it left out", async () => {
     const settings = Object.fromEntries(
       Array.from({ length: 30 }, (_, index) => [`s${index}`, { timing: { retryMs: `${100 + index}ms` } }]),
@@ -152,6 +181,17 @@ describe("the summary of a policy comparison", () => {
       expect(lines.filter((line) => line.length > 100)).toEqual([]);
     },
   );
+});
+
+test("t-visibility is plotted for each delay that has probes", async () => {
+  const report = await reportOn({ policies: ["abd"] });
+  const visibility = [
+    { afterMs: 0, probeCount: 8, visibleCount: 2 },
+    { afterMs: 1, probeCount: 0, visibleCount: 0 },
+    { afterMs: 10, probeCount: 8, visibleCount: 8 },
+  ];
+  const plots = timePlotsOf({ ...report, rows: report.rows.map((row) => ({ ...row, visibility })) }, "all");
+  expect(plots).toMatchObject([{ title: "t-visibility", lines: [{ points: [[0, 0.25], null, [1, 1]] }] }]);
 });
 
 test("a measure without values gets no plot", async () => {

@@ -48,7 +48,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
   const reasons = [
     risks(chosen.policy) ||
       (candidates.length > 1 ? "It has every guarantee of the other policies in this study." : ""),
-    ...ties.map((tie) => tieText(tie, chosen, search)),
+    ...ties.map(tieText),
     cheaper.length === 0 ? "" : `More seeds may change this answer: ${listed(cheaper)} would be cheaper.`,
     confirmationText(report, chosen.confirmation),
     ...(chosen.bounds ?? []).map((bound) => metText(report, bound)),
@@ -138,18 +138,13 @@ function winnerText(
   const price = `${measured(cost, chosen.cost)} ${cost}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
   if (ties.length === 0) return `${chosen.policy} is the cheapest that meets all bounds: ${price}.`;
   const tied = listed(ties.map(({ policy }) => policy));
-  return `${chosen.policy} meets all bounds at a cost of ${price}, but ${counted(seeds, "seed")} cannot separate it from ${tied}.`;
+  return `${chosen.policy} meets all bounds at a cost of ${price}, but ${ties.some(({ seedsNeeded }) => seedsNeeded !== null) ? counted(seeds, "seed") : "the study"} cannot separate it from ${tied}.`;
 }
 
-function tieText(
-  { policy, seedsNeeded }: Tie,
-  chosen: JudgedCandidate,
-  { candidates }: BoundVerdict,
-): string {
-  if (seedsNeeded !== null)
-    return `About ${count(seedsNeeded)} seeds would separate it from ${policy}, if the measured difference is real.`;
-  const isSame = candidates.some((each) => each.policy === policy && each.cost === chosen.cost);
-  return `${isSame ? `${policy} costs exactly the same` : `More seeds are unlikely to separate it from ${policy}`}: choose by another measure.`;
+function tieText({ policy, seedsNeeded }: Tie): string {
+  return seedsNeeded === null
+    ? `More seeds are unlikely to separate it from ${policy}: choose by another measure.`
+    : `About ${count(seedsNeeded)} seeds would separate it from ${policy}, if the measured difference is real.`;
 }
 
 function confirmationText(report: StudyReport, confirmation: Confirmation | undefined): string {

@@ -1,4 +1,4 @@
-import { AGE_BINS, type Curves, TIME_BINS } from "../../study/cell.ts";
+import { TIME_BINS } from "../../study/cell.ts";
 import { LATENCY_QUANTILES } from "../../study/tabulate.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import type { StudyRow } from "../../study/study-row.ts";
@@ -12,9 +12,7 @@ export function chartsOf(report: StudyReport, condition: string): string {
     ...timePlotsOf(report, condition),
     latencyChart("Latency of reads", rows, ({ readMs }) => readMs),
     latencyChart("Latency of writes", rows, ({ writeMs }) => writeMs),
-    visibilityChart(rows),
-    shareDuringRun("Answered operations during the run", rows, "called", "answered", "answered operations"),
-    shareDuringRun("Stale hits during the run", rows, "found", "foundStale", "stale hits"),
+    staleHitsChart(rows),
   ]
     .filter(hasData)
     .map(chartFigure)
@@ -50,31 +48,8 @@ function latencyChart(
   };
 }
 
-/** Charts the fraction of hits that were fresh, by the time since the last write of their key. */
-function visibilityChart(rows: readonly StudyRow[]): Chart {
-  return {
-    title: "Fresh hits by time since the last write",
-    xLabel: "time since the last acknowledged write of the key (ms)",
-    yLabel: "fresh hits (%)",
-    lines: rows.map(({ policy, curves }) => ({
-      name: policy,
-      points: curves.hits.map((hits, bin) =>
-        hits === 0 ? null : ([bin / (AGE_BINS - 1), 1 - (curves.staleHits[bin] ?? 0) / hits] as const),
-      ),
-    })),
-    xTicks: [0, 3, 6, 9, 12, 15].map((bin) => [bin / (AGE_BINS - 1), `≤${2 ** bin}`] as const),
-    yTicks: SHARES,
-  };
-}
-
-/** Charts the ratio `part` / `whole` by the time of the call within the run, with the periods of faults shaded behind it. */
-function shareDuringRun(
-  title: string,
-  rows: readonly StudyRow[],
-  whole: keyof Curves,
-  part: keyof Curves,
-  what: string,
-): Chart {
+/** Charts the share of hits that were stale by the time of their call, with the periods of faults shaded behind it. */
+function staleHitsChart(rows: readonly StudyRow[]): Chart {
   const faulty = rows[0]?.curves.faulty ?? [];
   // A run that simulates an origin (the backing data source) lasts longer than planned, to finish its last requests. Take its
   // duration from the timeline, which includes that extra time.
@@ -85,13 +60,14 @@ function shareDuringRun(
     durationMs === undefined ? percent(share) : String(Number(((share * durationMs) / 1000).toPrecision(3)));
   const most = Math.max(1, ...faulty);
   const shares = rows.map(({ curves }) =>
-    curves[whole].map((all, bin) => (all === 0 ? null : (curves[part][bin] ?? 0) / all)),
+    curves.found.map((all, bin) => (all === 0 ? null : (curves.foundStale[bin] ?? 0) / all)),
   );
-  const top = roundAbove(Math.max(...shares.flat().map((share) => share ?? 0)));
+  const highest = Math.max(...shares.flat().map((share) => share ?? 0));
+  const top = [0.01, 0.02, 0.04, 0.1, 0.2, 0.4, 0.6].find((end) => highest <= end) ?? 1;
   return {
-    title,
+    title: "Stale hits during the run",
     xLabel: `time (${durationMs === undefined ? "% of the run" : "s"}); faults are shaded, darker in more runs`,
-    yLabel: `${what} (%)`,
+    yLabel: "stale hits (%)",
     lines: rows.map(({ policy }, row) => ({
       name: policy,
       points: (shares[row] ?? []).map((share, bin) =>
@@ -103,10 +79,3 @@ function shareDuringRun(
     yTicks: [0, 0.25, 0.5, 0.75, 1].map((share) => [share, percent(share * top)] as const),
   };
 }
-
-/** Picks a round upper limit for an axis of fractions, at or above the largest one. */
-function roundAbove(share: number): number {
-  return [0.01, 0.02, 0.04, 0.1, 0.2, 0.4, 0.6].find((end) => share <= end) ?? 1;
-}
-
-const SHARES: Chart["yTicks"] = [0, 0.25, 0.5, 0.75, 1].map((share) => [share, `${share * 100}%`] as const);

@@ -33,6 +33,8 @@ export function studyMarkdown(report: StudyReport, studyFile: string): string {
     ...list([], review.others),
     ...list(["## Assumptions", ""], [`Question: ${report.story}`, ...review.assumptions]),
     ...list(["## Limits", ""], review.limits),
+    ...(review.listings.length === 0 ? [] : ["## Configuration", ""]),
+    ...review.listings.flatMap(({ title, text }) => [title, "", "```", text, "```", ""]),
     ...[...yearlyTables(report), ...safeLoadTables(report), promiseTable(conducts)].flatMap(section),
     ...list(["## Conclusions", ""], summaryOf(report, conducts)),
     ...seriesOf(report).flatMap((series) => [

@@ -47,10 +47,14 @@ ${notedSection(violationTable(report, shown.studyFile, shown.pageOf), ' id="brok
   });
 }
 
-function reviewSections({ headline, reasons, table, others, assumptions, limits }: Review): string {
+function reviewSections({ headline, reasons, table, others, listings, assumptions, limits }: Review): string {
+  const code = listings
+    .map(({ title, text }) => `<p>${escapeHtml(title)}</p><pre>${escapeHtml(text)}</pre>`)
+    .join("");
   return `<section class="card" id="answer"><h2>${escapeHtml(headline)}</h2>${listHtml(reasons)}
 <h3>${table.title}</h3>${tableHtml(table)}${listHtml(others)}</section>
-<section class="card" id="assumptions"><h2>Assumptions</h2>${listHtml(assumptions)}<h3>Limits</h3>${listHtml(limits)}</section>`;
+<section class="card" id="assumptions"><h2>Assumptions</h2>${listHtml(assumptions)}<h3>Limits</h3>${listHtml(limits)}</section>
+${code && `<section class="card" id="configuration"><h2>Configuration</h2>${code}</section>`}`;
 }
 
 function listHtml(sentences: readonly string[]): string {
@@ -124,7 +128,7 @@ const STYLE = `
 #answer{border-left:4px solid var(--accent)}#answer h2{font-size:19px;overflow-wrap:anywhere}#answer h3,#answer p,#assumptions h3{margin-top:14px}
 .summary{margin-top:10px;padding-left:20px;overflow-wrap:anywhere;display:grid;gap:4px}
 @media (min-width:641px){.sortable td .quiet{display:block;font-size:12px}.sortable td,.sortable th{padding:4px 7px}.sortable td,.sortable thead th{white-space:normal}.sortable thead button{text-align:left}.sortable td.text{min-width:110px}}
-section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}
+#configuration pre{margin:6px 0 12px;white-space:pre-wrap;overflow-wrap:anywhere}section.card>h2+*{margin-top:8px}.card>.scroll+.quiet{margin-top:8px}
 ${CHARTS_PAGE_STYLE}
 #front svg{width:100%;height:auto;display:block;max-width:900px}#front text{fill:var(--soft);font-size:12px}
 #front ol{margin:4px 0 8px;padding-left:28px;font-size:13px;columns:auto 320px}

@@ -1,7 +1,8 @@
 /** Builds the plots that are also written as SVG files. A plot has lines if its x axis is numeric or a measure, and bars otherwise. */
 import type { Chart, ChartPoint } from "../../../campaign/report/html/charts/draw-chart.ts";
-import { timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
+import { type TimeChart, timeCharts } from "../../../campaign/report/html/charts/time-charts.ts";
 import type { StudyReport } from "../../study/explore.ts";
+import type { StudyRow } from "../../study/study-row.ts";
 import { endlessText, measured } from "./figures.ts";
 import { scaleOf } from "../../../campaign/report/html/charts/scale.ts";
 import { modelsText, type Series } from "./series.ts";
@@ -23,16 +24,33 @@ export function hasData({ lines }: Chart): boolean {
 }
 
 /** The plots over time of one condition. Older reports have none. */
-export function timePlotsOf({ rows }: StudyReport, condition: string): Plot[] {
-  const timelines = rows
-    .filter((row) => row.condition === condition)
-    .flatMap(({ policy, timeline }) => (timeline === undefined ? [] : { name: policy, timeline }));
-  return timeCharts(timelines)
+export function timePlotsOf(report: StudyReport, condition: string): Plot[] {
+  const rows = report.rows.filter((row) => row.condition === condition);
+  const timelines = rows.flatMap(({ policy, timeline }) =>
+    timeline === undefined ? [] : { name: policy, timeline },
+  );
+  return [...timeCharts(timelines), visibilityChart(rows)]
     .filter(hasData)
-    .map((chart) => ({
-      ...chart,
-      file: fileName([condition, chart.id, "over-time"]),
-    }));
+    .map((chart) => ({ ...chart, file: fileName([condition, chart.id, "over-time"]) }));
+}
+
+function visibilityChart(rows: readonly StudyRow[]): TimeChart {
+  const delays = rows[0]?.visibility ?? [];
+  const place = (index: number): number => index / (delays.length - 1);
+  return {
+    id: "t-visibility",
+    title: "t-visibility",
+    xLabel: "time from an acknowledged write to the start of a read (ms)",
+    yLabel: "reads that return the write (%)",
+    lines: rows.map(({ policy, visibility = [] }) => ({
+      name: policy,
+      points: visibility.map(({ probeCount, visibleCount }, index) =>
+        probeCount === 0 ? null : [place(index), visibleCount / probeCount],
+      ),
+    })),
+    xTicks: delays.map(({ afterMs }, index) => [place(index), String(afterMs)]),
+    yTicks: [0, 0.25, 0.5, 0.75, 1].map((share) => [share, `${share * 100}%`]),
+  };
 }
 
 /** The plots over time that the Markdown report links to. A study with sweeps has too many, so only its HTML page shows them. */

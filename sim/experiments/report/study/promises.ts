@@ -15,7 +15,10 @@ export const OUTSIDE = "violated where not guaranteed";
 export function promiseTable(conducts: readonly Conduct[]): NotedTable {
   const makers = conducts.filter(({ commitments }) => commitments.length > 0);
   const isShared = (commitment: Commitment): boolean =>
-    makers.length > 1 && makers.every((each) => each.commitments.some((own) => isSame(own, commitment)));
+    makers.length > 1 &&
+    makers.every((each) =>
+      each.commitments.some((own) => promisesText([own]) === promisesText([commitment])),
+    );
   const shared = (makers[0]?.commitments ?? []).filter(isShared);
   const others = conducts.filter((conduct) => !makers.includes(conduct)).map(({ policy }) => policy);
   const hasOwn = makers.some(({ commitments }) => commitments.length > shared.length);
@@ -44,10 +47,6 @@ export function promiseTable(conducts: readonly Conduct[]): NotedTable {
       "`npx cache-sim list --full` says what the names mean.",
     ],
   };
-}
-
-function isSame(a: Commitment, b: Commitment): boolean {
-  return a.invariant === b.invariant && limitsOf(a) === limitsOf(b);
 }
 
 function verdictCell({ commitments, breaches }: Conduct): TableCell {

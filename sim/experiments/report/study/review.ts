@@ -1,4 +1,5 @@
 /** The first page of a study's report, which the terminal, Markdown and HTML all open with. */
+import { counted } from "../../../campaign/report/text/units.ts";
 import { measureByName } from "../../../engine/check/measures/index.ts";
 import type { JudgedBound, JudgedCandidate } from "../../study/cheapest.ts";
 import { conductsOf } from "../../study/conduct.ts";
@@ -7,20 +8,37 @@ import { type Estimate, withFailures } from "../../study/statistics.ts";
 import { answerOf, isUndecided, type StudyConclusion } from "./answer.ts";
 import { measured } from "./figures.ts";
 import type { NotedTable, TableCell } from "./noted-table.ts";
-import { limitsOf } from "./summary.ts";
+import { capacityTexts, limitsOf } from "./summary.ts";
 
 export interface Review extends StudyConclusion {
   readonly table: NotedTable;
+  /** The winner's configuration, as texts to copy. */
+  readonly listings: readonly { readonly title: string; readonly text: string }[];
   readonly assumptions: readonly string[];
   readonly limits: readonly string[];
 }
 
 export function reviewOf(report: StudyReport): Review {
-  const answer = answerOf(report, conductsOf(report));
+  const { headline, reasons, others } = answerOf(report, conductsOf(report));
+  const { rows, search, deployments = [], assumptions = [] } = report;
+  const chosen = rows.filter(({ policy }) => policy === (search?.cheapest ?? policy));
+  const caveats = new Set(deployments.flatMap((each) => each.caveats));
+  const listings = deployments.flatMap(({ conditions, serverConfig, libraryCode }) => {
+    const where = deployments.length === 1 ? "" : ` (${conditions.join("; ")})`;
+    const server =
+      serverConfig === null
+        ? []
+        : [{ title: `For phyxius-cache --config FILE${where}:`, text: serverConfig.trimEnd() }];
+    return [...server, { title: `In a program${where}:`, text: libraryCode.trimEnd() }];
+  });
+  const first = [...caveats, ...capacityTexts(chosen)];
   return {
-    ...answer,
+    headline,
+    reasons: [...first, ...reasons],
     table: candidateTable(report),
-    assumptions: report.assumptions ?? [],
+    others,
+    listings,
+    assumptions,
     limits: limitsOf(report),
   };
 }
@@ -53,16 +71,37 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   const ranked = search.candidates.toSorted(
     (a, b) => rank(a) - rank(b) || (a.cost ?? Infinity) - (b.cost ?? Infinity),
   );
+  const tolerances = new Set(policies.map((policy) => toleranceText(rows, policy)));
+  const shared = [...tolerances].flatMap((text) =>
+    tolerances.size === 1 && text ? `Failures tolerated by each: ${text}.` : [],
+  );
   return {
     title,
-    head: ["policy", ...texts, `cost: ${search.cost}`],
+    head: ["policy", ...texts, `cost: ${search.cost}`, "failures tolerated"],
     rows: ranked.map(({ policy, cost, bounds, confirmation }) => {
       const judged = confirmation?.result === "refuted" ? confirmation.bounds : bounds;
       const cells = texts.map((text) => boundCell(judged?.find(({ bound }) => bound === text)));
-      return [policy, ...cells, measured(search.cost, cost)];
+      return [
+        policy,
+        ...cells,
+        measured(search.cost, cost),
+        tolerances.size > 1 ? toleranceText(rows, policy) : "",
+      ];
     }),
-    notes: notes.map((note) => `${note} The cost is the mean of all.`),
+    notes: [...notes.map((note) => `${note} The cost is the mean of all.`), ...shared],
   };
+}
+
+/** Says how many failed nodes and zones a policy survives, as in "1 node" or "reads 2 nodes, writes 0 nodes". */
+function toleranceText(rows: StudyReport["rows"], policy: string): string {
+  const all = rows.flatMap((row) => (row.policy === policy && row.tolerance) || []);
+  const [reads, writes] = (["read", "write"] as const).map((kind) => {
+    const [nodes = 0, zones = 0] = (["Nodes", "Zones"] as const).map((unit) =>
+      Math.min(...all.map((each) => each[`${kind}${unit}`])),
+    );
+    return counted(nodes, "node") + (zones > 0 ? ` or ${counted(zones, "zone")}` : "");
+  });
+  return all.length === 0 ? "" : reads === writes ? `${reads}` : `reads ${reads}, writes ${writes}`;
 }
 
 function boundCell(judged: JudgedBound | undefined): TableCell {

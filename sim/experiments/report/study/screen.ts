@@ -7,7 +7,7 @@ import { hanging, paragraph, wrap } from "../../../campaign/report/text/wrap.ts"
 import type { StudyReport } from "../../study/explore.ts";
 import { SEEDS_ENOUGH, SEEDS_MAX } from "../../study/statistics.ts";
 import { failureText, isUndecided } from "./answer.ts";
-import { reviewOf } from "./review.ts";
+import { type Review, reviewOf } from "./review.ts";
 import { detailLines, tableLines } from "./table.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
 
@@ -31,7 +31,7 @@ export function renderStudy(report: StudyReport, invocation: Invocation, page: P
 
 /** To fit `lineCountMax`, drops the last items of the sections that are longest for their weight, and says so. */
 function reviewLines(report: StudyReport, page: Page, lineCountMax: number): string[] {
-  const { headline, reasons, table, others, assumptions, limits } = reviewOf(report);
+  const { headline, reasons, table, others, listings, assumptions, limits } = reviewOf(report);
   const wrapped = (text: string): string[] => wrap(visible(text), page.width);
   const bullet = (text: string): string[] => hanging("- ", wrap(visible(text), page.width - 2));
   const section = (head: string[], items: string[][], weight: number) => ({
@@ -40,6 +40,10 @@ function reviewLines(report: StudyReport, page: Page, lineCountMax: number): str
     weight,
     cutCount: 0,
   });
+  const listing = ({ title, text }: Review["listings"][number]): string[] => [
+    ...wrapped(title),
+    ...text.split("\n").map((line) => `  ${visible(line)}`),
+  ];
   const { strong, faint } = page.style;
   const tableItems = [...tableLines(table, page), ...table.notes.flatMap(wrapped).map(faint)].map((line) => [
     line,
@@ -54,6 +58,7 @@ function reviewLines(report: StudyReport, page: Page, lineCountMax: number): str
     section([], others.map(bullet), 3),
     section(["", strong(`Assumptions of ${visible(report.name)}`)], assumptions.map(bullet), 11),
     section([strong("Limits")], limits.map(bullet), 5),
+    section(listings.length === 0 ? [] : [strong("Configuration")], listings.map(listing), 2),
   ];
   const linesOf = ({ head, items, cutCount }: (typeof sections)[number]): string[] => [
     ...head,
@@ -108,5 +113,8 @@ function nextStep(
     return [`${verdict}. Run more seeds:`, explore("--seeds", String(wanted))];
   return hasReports === true
     ? [`${verdict}. Print every table:`, explore("--full")]
-    : [`${verdict}. Write the reports, with every table and plot:`, explore("--out", "reports")];
+    : [
+        `${verdict}. Write the reports, with the configuration, tables and plots:`,
+        explore("--out", "reports"),
+      ];
 }

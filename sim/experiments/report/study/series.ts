@@ -65,7 +65,7 @@ export function tablesOf(series: Series): NotedTable[] {
     notes: [],
     rows: policies.map((policy) => [
       policy,
-      ...points.map((point) => cellText(measure, at(measure, policy, point))),
+      ...points.map((point) => valueText(measure, at(measure, policy, point) ?? NO_ESTIMATE)),
     ]),
   }));
 }
@@ -75,10 +75,6 @@ export function modelsText({ policies, points, at }: Series, measure: string): s
   const estimates = policies.flatMap((policy) => points.flatMap((point) => at(measure, policy, point) ?? []));
   const texts = new Set(estimates.flatMap((estimate) => modelText(measure, estimate) ?? []));
   return texts.size === 0 ? "" : ` (${[...texts].join("; ")})`;
-}
-
-function cellText(measure: string, estimate: Estimate | undefined): string {
-  return estimate === undefined ? "-" : valueText(measure, estimate);
 }
 
 const SATURATED = 0.9;

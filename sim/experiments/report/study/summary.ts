@@ -15,17 +15,38 @@ import { saturationTexts, seriesOf } from "./series.ts";
 
 /** Says what the study leaves out, and how reliable its figures are. */
 export function limitsOf(report: StudyReport): string[] {
+  const seeds = counted(report.seeds, "seed");
+  const few = `Intervals from ${seeds} can overlook rare events: run ${SEEDS_ENOUGH} or more before you rely on them.`;
   const hasFaults = report.rows.some(({ curves }) => curves.faulty.some((runCount) => runCount > 0));
   return [
-    ...interruptedText(report),
+    ...(report.isInterrupted ? [`Interrupted: these results are from the ${seeds} that finished.`] : []),
     ...unfinished(report),
     `Not modelled: ${hasFaults ? "faults other than those listed" : "faults during a run"}, and other programs on the same machines.`,
-    ...fewSeeds(report),
+    ...(report.years?.some(({ incidents }) => incidents.length === 0) === true
+      ? ["The yearly availability counts overlapping node failures, but not the time that failovers take."]
+      : []),
+    ...(report.seeds < SEEDS_ENOUGH ? [few] : []),
     ...driftTexts(report),
     ...samplingTexts(report),
     ...faultTexts(report),
     ...precisionText(report),
   ];
+}
+
+/** Says which CPU costs the runs had, and how busy they kept the nodes. */
+export function capacityTexts(rows: StudyReport["rows"]): string[] {
+  const all = rows.flatMap(({ capacity }) => capacity ?? []);
+  return [...groupBy(all, ({ costs }) => costs)].map(([costs, own]) => {
+    if (costs === "none") return `CPU time was not measured, because ${own[0].whyNone}.`;
+    if (costs === "assumed") return "The CPU costs are assumed, so the nodes' capacity was not measured.";
+    const name = {
+      shipped: "the shipped CPU costs",
+      borrowed: "CPU costs borrowed from quorum",
+      calibrated: "the study's CPU costs",
+    }[costs];
+    const busiest = Math.max(...own.map(({ utilisation }) => utilisation ?? 0));
+    return `With ${name} (error ${percent(own[0].error)}), the busiest node uses ${percent(busiest)} of its CPU time.`;
+  });
 }
 
 function driftTexts({ rows }: StudyReport): string[] {
@@ -86,24 +107,10 @@ export function summaryOf(report: StudyReport, conducts: readonly Conduct[]): st
   ];
 }
 
-function interruptedText({ isInterrupted, seeds }: StudyReport): string[] {
-  return isInterrupted
-    ? [`Interrupted: these results are from the ${counted(seeds, "seed")} that finished.`]
-    : [];
-}
-
-function fewSeeds({ seeds }: StudyReport): string[] {
-  return seeds >= SEEDS_ENOUGH
-    ? []
-    : [
-        `Intervals from ${counted(seeds, "seed")} can overlook rare events: run ${SEEDS_ENOUGH} or more before you rely on them.`,
-      ];
-}
-
-function modelTexts({ rows }: StudyReport): string[] {
+function modelTexts({ rows, measures }: StudyReport): string[] {
   const texts = rows.flatMap(({ estimates }) =>
-    estimates.flatMap(({ model }) => {
-      if (model === undefined || model.cpu === "none") return [];
+    estimates.flatMap(({ model }, index) => {
+      if (model === undefined || model.cpu === "none" || measures[index] !== "throughput") return [];
       const factor = Number((1 + model.error).toFixed(2));
       const tie = `Policies within a factor of ${factor} count as equal in throughput, and in latency if clients never pause.`;
       return model.cpu === "calibrated"

@@ -9,6 +9,8 @@ import type { NotedTable } from "./noted-table.ts";
 /** One table for each condition that represents normal operation. */
 export function yearlyTables({ years = [], measures, rows }: StudyReport): NotedTable[] {
   const names = YEARLY_MEASURES.filter((name) => measures.includes(name));
+  const downtime = (availability: number | null): string =>
+    availability === null ? "-" : `${Number((((1 - availability) * YEAR_SECONDS) / 60).toPrecision(3))} min`;
   return years.map(({ normal, incidents }) => {
     const counts = incidents.map(
       ({ condition, perYear }) => `${Number(perYear.toPrecision(4))} of "${condition}"`,
@@ -21,7 +23,7 @@ export function yearlyTables({ years = [], measures, rows }: StudyReport): Noted
         .map(({ policy, yearly = {} }) => [
           policy,
           ...names.map((name) => withInterval(name, yearly[name] ?? NO_ESTIMATE)),
-          downtimeText(yearly["availability"]?.value ?? null),
+          downtime(yearly["availability"]?.value ?? null),
         ]),
       notes: [
         `Incidents in a year: ${counts.length === 0 ? "none" : listed(counts)}. The rest of the year is like "${normal}". Downtime is the complete outage that would fail as many requests. ` +
@@ -29,10 +31,4 @@ export function yearlyTables({ years = [], measures, rows }: StudyReport): Noted
       ],
     };
   });
-}
-
-function downtimeText(availability: number | null): string {
-  return availability === null
-    ? "-"
-    : `${Number((((1 - availability) * YEAR_SECONDS) / 60).toPrecision(3))} min`;
 }

@@ -1,0 +1,34 @@
+# The round trips are round assumptions, and the rate is low to keep the study short: put in your own.
+name: leader-region
+story: >
+  Most of our clients are in Ireland, and the others in Virginia and in Tokyo, where we have no node. Which policy should
+  we run, and in which region should its leader be?
+scenario:
+  cluster: { machines: 3, zones: { virginia: [n1], oregon: [n2], ireland: [n3] } }
+  network:
+    latency: { kind: lognormal, median: 100us, p99: 300us }
+    regions:
+      roundTrips:
+        virginia: { oregon: 65ms, ireland: 75ms, tokyo: 150ms }
+        oregon: { ireland: 125ms, tokyo: 100ms }
+        ireland: { tokyo: 200ms }
+  timing: { retryMs: 300ms }
+  workload:
+    clients: 10
+    from: { ireland: 70%, virginia: 20%, tokyo: 10% }
+    rate: 20/s
+    keys: 30
+    mix: { get: 7, set: 3 }
+    deadline: 2s
+    begins: 4s
+    warmUp: 2s
+  phases: { safety: 6s, settle: 1s }
+# abd has no leader, so the setting makes no difference to it.
+policies: [multi-paxos, multi-paxos(reads=lease), abd]
+settings:
+  virginia: { leader: virginia }
+  ireland: { leader: ireland }
+measures: [read-p50, read-p90, write-p50, write-p90, cross-zone-bytes]
+bounds: ["write-p50 < 100ms", "availability >= 99%", "write-zone-tolerance >= 1"]
+cost: read-p50
+seeds: 20
