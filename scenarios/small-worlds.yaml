@@ -57,9 +57,10 @@ faults:
           within: 3s,
         },
     }
+  # It is a clog, because a `slow` fault may stay active during the liveness check, and then delay messages by more than the eighth
+  # of the grace period that the policies tolerate.
   - {
-      kind: slow,
-      factor: 20..200,
+      kind: clog,
       count: 0..4,
       lasts: 50ms..500ms,
       when: { receives: [store, policy], sends: [store, policy], number: 1..4, within: 3s },
