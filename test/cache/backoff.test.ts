@@ -19,7 +19,7 @@ function timesOf(firstMs: number, maxMs: number, random: () => number): number[]
 }
 
 describe("Backoff", () => {
-  test("doubles the delay from firstMs up to a maximum, with jitter that at most halves it", () => {
+  test("doubles the initial delay up to a maximum, with jitter that at most halves it", () => {
     const share = fc.double({ min: 0, max: 1, noNaN: true, maxExcluded: true });
     fc.assert(
       fc.property(
@@ -45,7 +45,7 @@ describe("Backoff", () => {
     );
   });
 
-  test("startAnew resets the delay to firstMs", () => {
+  test("returns to the initial delay when it is restarted", () => {
     const clock = createControlledClock(0);
     const times: number[] = [];
     const backoff = new Backoff({ clock, firstMs: 100, maxMs: 400, random: () => 0 }, () =>

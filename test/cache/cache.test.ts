@@ -208,7 +208,7 @@ describe("the audit log", () => {
     ]);
   });
 
-  test("keeps only the newest journalEntriesMax entries", async () => {
+  test("keeps only the newest entries, up to its configured limit", async () => {
     single({ limits: { journalEntriesMax: 10 } });
     for (let index = 0; index < 50; index++) await cache.get("k");
     expect(cache.getAuditLog()).toHaveLength(10);
@@ -304,7 +304,7 @@ describe("stopping a cache", () => {
 });
 
 describe("background work", () => {
-  test("writes statistics to the audit log every statisticsMs", async () => {
+  test("writes statistics to the audit log at the configured interval", async () => {
     const { clock } = single({ timing: { statisticsMs: 1000 } });
     await cache.set("k", "v");
     await cache.get("k");

@@ -37,7 +37,7 @@ async function cluster(craq: number) {
   return { at, ended, cutOff, sent };
 }
 
-test("a write goes from the head to the tail, which acknowledges it and answers reads", async () => {
+test("in chain replication, a write goes from the head to the tail, and reads go to the tail", async () => {
   const { at, ended, sent } = await cluster(0);
   await ended(at(HEAD).set("k", "new"));
   expect(sent.splice(0)).toEqual([

@@ -175,7 +175,7 @@ describe("clearing a namespace", () => {
     expect(await cluster.await(here!.get("a"))).toBe("new");
   });
 
-  test("invalidates near-cache copies at once on the clearing node, and within staleMsMax elsewhere", async () => {
+  test("invalidates near-cache copies at once on the clearing node, and within the staleness limit elsewhere", async () => {
     const [here, there] = start({ nearCopies: { staleMsMax: 200 } });
     await cluster.await(here!.set("a", 1));
     for (const each of [here, there]) {

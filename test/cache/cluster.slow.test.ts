@@ -197,7 +197,7 @@ describe("a cluster", () => {
   );
 
   test.each([Number.POSITIVE_INFINITY, 0.5])(
-    "rejects leave with limitMs %d and keeps the node as a member",
+    "rejects a request to leave with the invalid time limit %d, and keeps the node as a member",
     async (limitMs) => {
       const all = start([1, 2, 3, 4], { expect: 4 });
       await ready(all);
@@ -226,7 +226,7 @@ describe("a cluster", () => {
     expect(Math.max(...connections.map(({ waitingBytes }) => waitingBytes))).toBeLessThan(5 * longest);
   });
 
-  test("admits a node with a different expect option but the same replication factor", async () => {
+  test("admits a node that expects a different cluster size but has the same replication factor", async () => {
     await ready(start([1, 2, 3]));
     await ready(start([4], { expect: 4 }));
   });
@@ -244,7 +244,7 @@ describe("a cluster", () => {
     expect(wrong.error).toMatchObject({ problem: "other-options" });
   });
 
-  test("removes an unreachable member after removeAfterMs and keeps its replacement", async () => {
+  test("removes an unreachable member after the configured timeout and keeps its replacement", async () => {
     const first = start([1, 2, 3], { removeAfterMs: 20_000 });
     await ready(first);
     await write(first[0]);
@@ -510,7 +510,7 @@ describe("a cluster", () => {
     }
   });
 
-  test("waits the full removeAfterMs before removing a newly joined member", async () => {
+  test("waits the full removal timeout before removing a newly joined member that is unreachable", async () => {
     const options = { removeAfterMs: 20_000 };
     const [a, b, c] = start([1, 2, 3], options) as [Machine, Machine, Machine];
     await ready([a, b, c]);

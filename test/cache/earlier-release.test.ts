@@ -66,7 +66,7 @@ describe("the revision created by touching a loaded value", () => {
 });
 
 test.each([1, 127, 128, 1_843_200_000_000_000])(
-  "a catch-up reply round-trips the version counter %i in either of its two fields, in a form that older releases can read",
+  "a catch-up reply round-trips the version counter %i in a form that older releases can read",
   (counter) => {
     const recordedReply = frames.map(({ message }) => message).find(({ type }) => type === "pull-reply");
     const { forgotten: _forgotten, ...plain } = recordedReply as PullReply;

@@ -12,7 +12,7 @@ function recordOf(key: string, value: string | null, expireAtMs = 1000): CacheRe
   return { key, version, value, expireAtMs, operation: 1 };
 }
 
-test("LruEvictor.differencesFrom counts the keys on which its list and the store disagree", () => {
+test("the LRU evictor's self-check counts the keys on which its list and the store disagree", () => {
   const held = RecordMap.of([recordOf("a", "1"), recordOf("b", "1")]);
   const evictor = new LruEvictor();
   for (const record of held.values()) evictor.noteHeld(held, record);

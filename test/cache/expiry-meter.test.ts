@@ -40,7 +40,7 @@ function meterOf(clockDriftPpm = 0) {
   return { boot, send, allowanceUs };
 }
 
-test("with three replicas, the tolerance for late expiry grows by seven times the shortest delay from the receiver back to the sender", () => {
+test("the tolerance for late expiry grows in proportion to the shortest measured message delay", () => {
   const { boot, send, allowanceUs } = meterOf();
   const [a, b] = [boot("a"), boot("b")];
   const nothingUs = allowanceUs();

@@ -50,7 +50,7 @@ async function endOf(work: Promise<unknown>): Promise<string> {
   return ends[0] ?? "open";
 }
 
-test("failStop.holds reports only the first violated invariant, with its message", () => {
+test("a node's internal assertion reports only the first violated invariant, with its message", () => {
   const reported: string[] = [];
   const failStop = createFailStop((problem) => reported.push(problem));
   expect(failStop.holds(true, () => "never asked")).toBe(true);

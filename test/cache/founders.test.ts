@@ -10,7 +10,7 @@ const announced = (epoch: number, ...names: string[]) => ({
   founders: [],
 });
 
-test("a node treats a member list as the one it helped found only if it accepted that very list as the first one", () => {
+test("a node counts itself as a founder of a cluster only if it accepted exactly that initial member list", () => {
   const founding = createFounding(self, 2);
   expect(founding.foundersOf(announced(1, "n1", "n2"))).toEqual([]);
 

@@ -7,7 +7,7 @@ const members = NODES.slice(0, 3);
 const timing = { retryMs: 20, retryMsMax: 80, repairMs: 100, healthMs: 250, deadlineMs: 500 };
 
 test.each(["there", "away"])(
-  "paxos: an increment starts from zero, not from its node's remembered value, after two replicas lost the key (client was %s)",
+  "paxos: after two replicas lose a key, an increment starts from zero rather than from a remembered value (client was %s)",
   async (where) => {
     const clock = createControlledClock({ initialTime: 1_000_000 });
     const network = createInMemoryNetwork({ nodes: NODES });

@@ -16,7 +16,7 @@ function start(options: Parameters<typeof createCluster>[1]): Cache {
 
 const bytesOf = (cache: Cache): number => cache.getUsage().find(({ what }) => what === "bytes")?.level ?? 0;
 
-test("a node at bytesMax rejects new keys and larger values until space is freed", async () => {
+test("a node at its memory limit rejects new keys and larger values until space is freed", async () => {
   const cache = start({});
   for (const key of ["a", "b", "c"]) await cluster.await(cache.set(key, megabyte(key)));
   expect(bytesOf(cache)).toBe(3 * (MEGABYTE + 3));
@@ -32,7 +32,7 @@ test("a node at bytesMax rejects new keys and larger values until space is freed
   expect(bytesOf(cache)).toBe(2 * (MEGABYTE + 3) + 8 + 2);
 });
 
-test("with LRU eviction, a node at bytesMax evicts the least recently used values", async () => {
+test("with LRU eviction, a node at its memory limit evicts the least recently used values", async () => {
   const cache = start({ eviction: "lru" });
   for (const key of ["a", "b", "c", "d"]) await cluster.await(cache.set(key, megabyte(key)));
   expect(bytesOf(cache)).toBe(2 * (MEGABYTE + 3));
@@ -41,7 +41,7 @@ test("with LRU eviction, a node at bytesMax evicts the least recently used value
 });
 
 test.each(soundPolicies)(
-  "with LRU eviction, a value larger than bytesMax is rejected and evicts nothing, under %s",
+  "with LRU eviction, a value larger than the memory limit is rejected and evicts nothing, under %s",
   async (policy) => {
     const cache = start({ eviction: "lru", policy: policyNamed(policy) });
     for (const key of ["a", "b"]) await cluster.await(cache.set(key, key));
@@ -53,7 +53,7 @@ test.each(soundPolicies)(
   },
 );
 
-test("with LRU eviction, a node with a lower bytesMax drops only the value that is too large for it", async () => {
+test("with LRU eviction, a node with a lower memory limit drops only the value that is too large for it", async () => {
   const bytesMax = { n1: 100, n2: 100, n3: 20 };
   cluster = createCluster(3, {
     create: (options) => {

@@ -14,7 +14,7 @@ function createKnown(members: Set<string>) {
 /** The wire gives the same list again while nothing in it changes. */
 const REPORTED = [{ node: "n2", incarnation: 5 }];
 
-test("a node's incarnation number that was forgotten is learned again from a repeat of the same message", () => {
+test("a peer's forgotten restart count is learned again when the same message arrives a second time", () => {
   const incarnations = createKnown(new Set(["n1", "n2"]));
   incarnations.learnAll(REPORTED);
   incarnations.forget("n2");
@@ -23,7 +23,7 @@ test("a node's incarnation number that was forgotten is learned again from a rep
   expect(incarnations.latestOf("n2")).toBe(5);
 });
 
-test("a node's reported incarnation is ignored until the node is a member", () => {
+test("a node's reported restart count is ignored until the node is a member", () => {
   const members = new Set(["n1"]);
   const incarnations = createKnown(members);
   incarnations.learnAll(REPORTED);

@@ -113,7 +113,7 @@ test("keys dropped in bulk stay deleted after a restart, and later writes surviv
 });
 
 test.each(["refuse", "lru"] as const)(
-  "a store with eviction mode %s and only a heap limit stays close to heapBytesMax",
+  "a store with eviction mode %s and only a heap limit stays close to that limit",
   (eviction) => {
     const clock = createControlledClock({ initialTime: 0 });
     const first = {

@@ -68,7 +68,7 @@ test("a caller that retries right after aborting gets a new load", async () => {
   expect(await cluster.await(second)).toBe("b");
 });
 
-test("a stale value is served without a refresh while the node is at loadsMax", async () => {
+test("a stale value is served without a refresh while the node is at its limit of concurrent loads", async () => {
   const { cache, load, finish, shed } = start({ loadsMax: 1, queuedLoadsMax: 0 });
   const options = { ttlMs: 100, staleMs: 60_000 };
   await cluster.await(cache.getOrLoad("k", () => "old", options));
@@ -90,7 +90,7 @@ test("nested loads run one at a time in their parent's concurrency slot, even if
   expect(await cluster.await(outer)).toEqual(["b", "c", "d"]);
 });
 
-test("a getOrLoadMany batch counts as one load towards loadsMax and queuedLoadsMax", async () => {
+test("a getOrLoadMany batch counts as one load towards the limits on running and queued loads", async () => {
   const { cache, load, query, finish } = start({ loadsMax: 1, queuedLoadsMax: 1 });
   const keys = Array.from({ length: 40 }, (_, index) => `k${index}`);
   void load("a");

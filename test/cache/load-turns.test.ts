@@ -36,7 +36,7 @@ function start(given: Partial<CacheOptions> & { create?: (setup: CacheSetup) => 
   return { loads, load };
 }
 
-describe("a load with waitForOthersMs", () => {
+describe("a load that is set to wait for other nodes' loads of the same key", () => {
   test.each(soundPolicies)("runs only once in the whole cluster, with %s", async (name) => {
     const { loads, load } = start({ policy: policyNamed(name) });
     // The time of the load does not include the first election.
@@ -81,13 +81,13 @@ describe("a load with waitForOthersMs", () => {
     expect(await cluster.await(second)).toMatchObject({ status: "loaded", value: "from n2" });
   });
 
-  test("runs once on each node when waitForOthersMs is 0", async () => {
+  test("runs once on each node when the waiting time is 0", async () => {
     const { loads, load } = start();
     await cluster.await(Promise.all(cluster.names.map((node) => load(node, { waitForOthersMs: 0 }))));
     expect(loads).toHaveLength(5);
   });
 
-  test("is taken over by another node within waitForOthersMs when the loading node crashes", async () => {
+  test("is taken over by another node within the waiting time when the loading node crashes", async () => {
     const { loads, load } = start();
     const startedMs = cluster.clock.now().monoMs;
     void load("n1", {}, 10_000).catch(() => {});
@@ -151,7 +151,7 @@ describe("a load with waitForOthersMs", () => {
     expect(cluster.clock.now().monoMs - startedMs).toBeLessThanOrEqual(LOAD_MS + 50);
   });
 
-  test("rejects a negative waitForOthersMs", async () => {
+  test("rejects a negative waiting time", async () => {
     const { load } = start();
     await expect(load("n1", { waitForOthersMs: -1 })).rejects.toMatchObject({ code: "invalid-deadline" });
   });

@@ -40,7 +40,7 @@ function heldLoader<T>() {
   };
 }
 
-describe("single flight", () => {
+describe("sharing one load between concurrent callers", () => {
   test("a hundred concurrent misses of one key run one load, and each caller gets its own copy", async () => {
     const cache = start();
     const loader = heldLoader<{ list: number[] }>();
@@ -134,7 +134,7 @@ describe("single flight", () => {
     await expect(cache.getOrLoad("k", loader.load, { signal: quitter.signal })).rejects.toThrow(AbortedError);
   });
 
-  test("a hanging loader times out after loadMs, and the next caller loads again", async () => {
+  test("a hanging loader times out, and the next caller loads again", async () => {
     const cache = start();
     const hung = cache.getOrLoad("k", () => new Promise<never>(() => {}), { loadMs: 500 });
     const error: unknown = await cluster.await(hung.catch((thrown: unknown) => thrown));
@@ -246,7 +246,7 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
     expect(await load()).toBe(value);
   });
 
-  test("are served at once while a single load refreshes them, and expire after staleMs", async () => {
+  test("are served at once while a single load refreshes them, until the stale period ends", async () => {
     const cache = start(policyName);
     const options = { ttlMs: 1000, staleMs: 5000 };
     await cluster.await(cache.getOrLoad("k", () => "v1", options));
@@ -275,7 +275,7 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
     });
   });
 
-  test("are still served after a failed refresh, until staleMs has passed", async () => {
+  test("are still served after a failed refresh, until the stale period has passed", async () => {
     const cache = start(policyName);
     const options = { ttlMs: 1000, staleMs: 3000 };
     const fail = () => Promise.reject(new Error("down"));
@@ -290,7 +290,7 @@ describe.each(soundPolicies)("stale values, with %s", (policyName) => {
 });
 
 describe("a loader result of undefined", () => {
-  test("is cached for negativeTtlMs, and lookup reports it as negative rather than as a miss", async () => {
+  test("is cached for the negative-result TTL, and lookup reports it as negative rather than as a miss", async () => {
     const cache = start();
     const loader = () => undefined;
     const options = { negativeTtlMs: 1000 };
@@ -309,7 +309,7 @@ describe("a loader result of undefined", () => {
     expect(await cluster.await(cache.get("k"))).toBe("w");
   });
 
-  test("is not cached without negativeTtlMs", async () => {
+  test("is not cached unless a TTL for negative results is set", async () => {
     const cache = start();
     let calls = 0;
     const loader = () => void calls++;
@@ -355,7 +355,7 @@ describe("a load on a node that cannot reach a majority", () => {
     expect(await cluster.await(cache.get("k"))).toBe("seeing");
   });
 
-  test("fails with UnavailableError if whenUnavailable is fail", async () => {
+  test("throws UnavailableError if the caller asked to fail rather than load", async () => {
     const cache = start();
     cluster.network.cut(["n1"], ["n2", "n3"]);
     const call = cache.getOrLoad("k", () => "v", { whenUnavailable: "fail" });

@@ -137,14 +137,14 @@ describe("a lock", () => {
     expect(await lockAt("n2")).toBeUndefined();
   });
 
-  test("stays held when clock skew is larger than ttlMsMax", async () => {
+  test("stays held when clock skew is larger than the cache's maximum TTL", async () => {
     start({ wallErrorsMs: { n2: 5 * 60_000 }, limits: { ttlMsMax: 10_000 }, defaultTtlMs: 1000 });
     const lock = (await lockAt("n1")) as Lock;
     expect(await lockAt("n2")).toBeUndefined();
     expect(lock.isHeld()).toBe(true);
   });
 
-  test("rejects an infinite TTL, and works without a TTL under a low ttlMsMax", async () => {
+  test("rejects an infinite TTL, and uses a default TTL that fits under a low maximum", async () => {
     const cache = start({ limits: { ttlMsMax: 5000 }, defaultTtlMs: 1000 });
     const endless = cache.lock("k", { ttlMs: Number.POSITIVE_INFINITY });
     await expect(endless).rejects.toMatchObject({ code: "invalid-ttl" });
@@ -166,7 +166,7 @@ describe("a lock", () => {
     expect(await cluster.await(cluster.node(replicas[0] as string).lock(key))).toBeDefined();
   });
 
-  test("is still renewed when the store has reached bytesMax", async () => {
+  test("is still renewed when the store has reached its memory limit", async () => {
     const cache = start({ limits: { bytesMax: 300 } });
     const lock = (await lockAt("n1")) as Lock;
     let isFull = false;

@@ -67,7 +67,7 @@ test.each([
   },
 );
 
-test("a transaction's log entry is applied even if it exceeds recordsMax, and is cleared when a later record arrives", () => {
+test("a transaction's log entry is stored even beyond the record limit, and is cleared when a later record arrives", () => {
   const kit = kitOf({ recordsMax: 1 });
   const { store } = kit;
   store.applyAll([entryOf(kit, RECORDS, "new")]);

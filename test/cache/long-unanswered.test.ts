@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { createLongUnanswered } from "../../src/wire/transport/long-unanswered.ts";
 import { createPendingCalls } from "../../src/wire/transport/pending-calls.ts";
 
-test("createLongUnanswered counts only the pending requests that have waited a long time", () => {
+test("the count of overdue requests includes only pending requests that have waited a long time", () => {
   const clock = createControlledClock();
   const pending = createPendingCalls<object>();
   let lastRequest = 0;

@@ -136,7 +136,7 @@ describe("a namespace", () => {
     },
   );
 
-  test("counts its name towards keyBytesMax", async () => {
+  test("counts its name towards the key length limit", async () => {
     const users = start({ limits: { keyBytesMax: 10 } }).namespace("users");
     await cluster.await(users.set("123", 1));
     await expect(cluster.await(users.set("1234", 1))).rejects.toThrow("keyBytesMax");

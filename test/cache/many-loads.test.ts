@@ -137,7 +137,7 @@ describe("getOrLoadMany", () => {
     expect(calls).toHaveLength(1);
   });
 
-  test("loads all keys even if looking them up takes longer than loadMs", async () => {
+  test("loads all keys even if looking them up takes longer than the loader's timeout", async () => {
     const cache = start();
     const keys = Array.from({ length: 320 }, (_, place) => `k${place}`);
     const asked: string[] = [];

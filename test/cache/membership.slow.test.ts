@@ -432,7 +432,7 @@ describe("a change of members under a policy with a primary for each key", () =>
   });
 });
 
-test("records that a node hands over to new owners no longer count towards bytesMax", async () => {
+test("records that a node hands over to new owners no longer count towards its memory limit", async () => {
   for (const name of NAMES.slice(0, 4)) boot(name, { limits: { bytesMax: 20_000 } });
   for (const key of KEYS) await settled(node("n1").set(key, "x".repeat(400)));
   for (const change of [{ add: ["n4"] }, { drain: ["n4"] }]) await settled(node("n1").changeMembers(change));

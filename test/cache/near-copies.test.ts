@@ -105,7 +105,7 @@ describe.each(WAYS)("a near-cache copy, with $name $policyOptions", (way) => {
     expect(await cluster.await(cache.get("k"))).toBe(2);
   });
 
-  test("is not served beyond staleMsMax when its replicas are unreachable", async () => {
+  test("is not served beyond the staleness limit when its replicas are unreachable", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -120,7 +120,7 @@ describe.each(WAYS)("a near-cache copy, with $name $policyOptions", (way) => {
     expect(await cluster.await(cache.get("k"))).toBe(2);
   });
 
-  test("is not served beyond staleMsMax when only replicas that missed a write are reachable", async () => {
+  test("is not served beyond the staleness limit when only replicas that missed a write are reachable", async () => {
     const cache = start();
     await cluster.await(cluster.node(other).set("k", 1));
     await copy("k");
@@ -202,7 +202,7 @@ describe.each(WAYS)("a near-cache copy, with $name $policyOptions", (way) => {
 });
 
 describe("near-cache copies", () => {
-  test("are rejected under the naive policy, and with an invalid staleMsMax or recordsMax", () => {
+  test("are rejected under the naive policy, and with an invalid staleness or record limit", () => {
     cluster = createCluster(1);
     const refused = [
       { policy: policyNamed("naive"), nearCopies: {} },

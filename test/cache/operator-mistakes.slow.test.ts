@@ -395,7 +395,7 @@ describe("readiness", () => {
     expect(await machines.until(() => reasons.every((why) => why() === null), 6000)).toBe(true);
   });
 
-  test("survives one of three members being replaced by a node with a wrong secret, but not a second member stopping", async () => {
+  test("holds while one of three members has a wrong secret, and is lost when a second member stops", async () => {
     await run(THREE);
     const [first, second] = [watchReadiness(cache(1)), watchReadiness(cache(2))];
     await machines.pass(4000);

@@ -51,7 +51,7 @@ describe.each(soundPolicies)("getOrLoad during an outage, under %s", (name) => {
   });
 });
 
-test("getOrLoad with whenUnavailable fail waits for the replicas to return, as get does", async () => {
+test("a getOrLoad that is set to fail when unavailable still waits out a short partition, as get does", async () => {
   const cache = start();
   await cluster.await(cache.set("k", 1));
   cluster.network.cut(["n1"], ["n2", "n3"]);
@@ -148,7 +148,7 @@ describe("after a loader has failed", () => {
     expect(await cluster.await(cache.getOrLoad("k", load, options))).toBe("new");
   });
 
-  test("the next call runs the loader at once, unless pauseMs is set", async () => {
+  test("the next call runs the loader at once, unless a pause after failures is configured", async () => {
     const cache = start();
     const { calls, load, mend } = source();
     for (let call = 0; call < 3; call++) {
@@ -169,7 +169,7 @@ describe("after a loader has failed", () => {
     expect(calls()).toBe(5);
   });
 
-  test("the loader is not called again within pauseMs, even after the namespace is cleared or the node is partitioned", async () => {
+  test("the loader is not called again during the configured pause, even after a namespace clear or a partition", async () => {
     const part = start().namespace("part");
     const { calls, load } = source();
     const options = { pauseMs: 10_000 };
@@ -181,7 +181,7 @@ describe("after a loader has failed", () => {
     expect(calls()).toBe(1);
   });
 
-  test("a negative pauseMs is rejected", async () => {
+  test("a negative value for the pauseMs option is rejected", async () => {
     await expect(start().getOrLoad("k", () => 1, { pauseMs: -1 })).rejects.toMatchObject({
       code: "invalid-ttl",
     });

@@ -11,7 +11,7 @@ function recordOf(key: string, counter: number, node = "n1"): CacheRecord {
 const KEYS = 10_000;
 const records = Array.from({ length: KEYS }, (_, index) => recordOf(`k${index}`, index + 1));
 
-test("OwnRecords.take returns a locally written record once, and null if another node has overwritten it", () => {
+test("a node's remembered copy of its own write is returned once, and not at all if another node has overwritten it", () => {
   const store = new Map(records.map((record) => [record.key, record]));
   const own = createOwnRecords(
     createControlledClock(0),

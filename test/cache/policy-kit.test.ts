@@ -62,7 +62,7 @@ test.each(["a", "b"] as const)(
   },
 );
 
-test("answerLater delivers a deferred response unless the epoch has changed", async () => {
+test("a policy's deferred response is delivered unless the membership epoch has changed", async () => {
   const { clock, a, b } = await pair();
   const bodies: unknown[] = [];
   a.messages.open({ kind: "ask" }, (_from, { body }) => void bodies.push(body)).send("b");
@@ -123,7 +123,7 @@ test.each([
   ["gives up", 0, () => {}],
   ["has lost its timer", 1, (timers: unknown) => (timers as NodeTimers).stop()],
 ])(
-  "copying data from an unresponsive peer is counted as stalled only if it never gives up: one that %s counts %i",
+  "a data transfer from an unresponsive peer counts as stalled only if it never gives up: one that %s gives the count %i",
   async (_, expected, plant) => {
     const counts: (() => number)[] = [];
     const holds = (what: string, count: () => number) =>
@@ -138,7 +138,7 @@ test.each([
   },
 );
 
-test("a policy that replies to its own node at once through answerLater is asked only once", async () => {
+test("a policy that sends a deferred reply to its own node immediately gets the request only once", async () => {
   let asked = 0;
   const create = (kit: PolicyKit): PolicyNode => ({
     ...abd.create(kit),

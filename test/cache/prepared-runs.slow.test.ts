@@ -40,7 +40,7 @@ describe("the fault budget", () => {
       (sim) => sim.crash("n3"),
       { durability: "journal", policy: { ...paxos, durability: ["memory"] } },
     ],
-  ])("when %s, whether one more crash exceeds it is %s", async (_, isExceeded, before, options) => {
+  ])("when %s, one more crash exceeds the allowed data loss: %s", async (_, isExceeded, before, options) => {
     const unchecked: string[] = [];
     await simulate(
       { ...ONCE, spares: 1, ...options, onUnchecked: (text) => unchecked.push(text) },
@@ -148,7 +148,7 @@ describe("a simulate() script", () => {
   });
 });
 
-test("the early expiry that ttlJitter causes is no violation", async () => {
+test("early expiry caused by TTL jitter is not reported as a violation", async () => {
   const workload = { keys: 2, mix: { get: 9, set: 1 }, ttl: { share: "100%", lasts: "3s" } };
   const missesWith = async (ttlJitter: number): Promise<number> => {
     const { record, violations } = await run(drawPlan(scenarioWith({ workload, cache: { ttlJitter } })));

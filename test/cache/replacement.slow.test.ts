@@ -94,7 +94,7 @@ describe("a new node in a cluster with atomic transactions", () => {
     [[], 4999, "wait"],
     [[], 5000, "replace"],
   ])(
-    "if peers of an earlier release report %j as gone, the join step after %i ms is %s",
+    "when older-release peers report the members %j as gone, decides after %i ms to %s",
     (gone, waitedMs, kind) => {
       const notice: Partial<Notice> = { stage: "running", gone };
       const linked = new Map<string, Neighbour>(

@@ -77,7 +77,7 @@ describe("a snapshot", () => {
     },
   );
 
-  test("keeps a value without expiry, even if the importing cluster has a ttlMsMax", async () => {
+  test("keeps a value without expiry, even if the importing cluster has a maximum TTL", async () => {
     await start().node("n1").set("endless", 1, Number.POSITIVE_INFINITY);
     await clusters[0]?.clock.flush();
     await clusters[0]?.node("n1").exportTo(file);

@@ -32,7 +32,7 @@ describe.each([1, 3])("updateEntry with %i nodes", (count) => {
     expect(await settled(cache.get("k"))).toBeUndefined();
   });
 
-  test("changes nothing without next, and deletes the key when the next value is undefined", async () => {
+  test("changes nothing if the callback returns no `next` field, and deletes the key if that field is undefined", async () => {
     const cache = start(count);
     await settled(cache.set("k", "v"));
     expect(await settled(cache.updateEntry("k", (entry) => ({ result: entry?.value })))).toBe("v");

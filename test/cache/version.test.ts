@@ -119,7 +119,7 @@ describe("versions", () => {
     expect(compareVersions(next, { ...write, counter: 6 })).toBeLessThan(0);
   });
 
-  test("a node's loads get distinct versions, even after it has seen the highest touch number", () => {
+  test("values loaded by one node get distinct versions, even after it has seen a version with the maximum revision number", () => {
     const write: Version = { counter: 7, node: "n2", incarnation: 1 };
     const revisions = createRevisions("n1", 1);
     const first = revisions.after(write, "fill");
@@ -128,7 +128,7 @@ describe("versions", () => {
     expect(new Set(loads.map(formatVersion)).size).toBe(loads.length);
   });
 
-  test("a touch of a loaded value stays older than any newer load", () => {
+  test("extending a loaded value's TTL never gives it a higher version than a newer load", () => {
     fc.assert(
       fc.property(version, fc.nat({ max: 9 }), fc.integer({ min: 1, max: 4 }), (seen, earlier, touches) => {
         const [first, second, toucher] = ["n1", "n2", "n3"].map((node) => createRevisions(node, 1));

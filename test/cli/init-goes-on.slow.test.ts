@@ -415,7 +415,7 @@ test("the published init.schema.json matches the schema of init's JSON result", 
   );
 });
 
-test("init takes a body's shape from zod rather than OpenAPI, finds the route that creates an id, and keeps both on a rerun", async () => {
+test("init takes a request body's shape from the service's zod schema rather than from its OpenAPI document", async () => {
   const post = { requestBody: { content: { "application/json": { schema: { type: "object" } } } } };
   const { init, text } = project({
     "openapi.json": { openapi: "3.0.0", paths: { "/neu": { post }, "/weg/{nr}": { delete: {} } } },

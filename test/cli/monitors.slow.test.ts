@@ -16,7 +16,7 @@ test.each<[JobFlags, string[], string[] | undefined, boolean]>([
   [{ tag: ["fuzz"] }, [], undefined, true],
   [{}, ["edges"], undefined, true],
 ])(
-  'with flags %j, arguments %j and resumed scenarios %j, whether the fuzzing scenario "edges" runs is %s',
+  "with flags %j, arguments %j and resumed scenarios %j, the fuzzing scenario is selected: %s",
   async (flags, words, scenarios, runs) => {
     const { jobs } = await prepareCampaign(context, { ...flags, policy: ["abd"] }, words, { scenarios });
     expect(jobs.some(({ scenario }) => scenario.name === "edges")).toBe(runs);

@@ -45,7 +45,7 @@ test.each(
 });
 
 test.runIf(isFull)(
-  "cache-sim orders explores the cases selected by --row, and more interleavings with --exact",
+  "the interleaving search command explores the cases selected by --row, and more interleavings with --exact",
   async () => {
     const args = ["orders", "--row", " set ;n1 crashes", "--row", "set", "--reports", emptyFolder()];
     const [merged, exact] = await Promise.all([cli(args), cli([...args, "--exact"])]);
@@ -64,13 +64,13 @@ test("cache-sim orders marks a case as partly explored when time runs out, and n
   expect(stdout).toContain("with at most 3 operations at once; a longer --time-budget gets further");
 });
 
-test("orders rejects a --row with an unknown operation", async () => {
+test("the interleaving search command rejects a --row with an unknown operation", async () => {
   const { code, stderr } = await cli(["orders", "--row", "get, put"]);
   expect(code).toBe(2);
   expect(stderr).toContain('no row is called "get, put"; name 1 to 4 of delete, get, set');
 });
 
-test.runIf(isFull)("two shards of orders together run every row exactly once", async () => {
+test.runIf(isFull)("two shards of the interleaving search together run every case exactly once", async () => {
   const rowsIn = async (...args: string[]): Promise<string[]> => {
     const { stdout } = await cli(["orders", "--operations", "1", "--reports", emptyFolder(), ...args]);
     return stdout.split("\n").filter((line) => line.endsWith("all"));

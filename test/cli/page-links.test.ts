@@ -29,7 +29,7 @@ test("a report on standard output links to a run's page by an absolute file URL"
   expect(fileURLToPath(pageLinks("-", [runs])("a-1.html") ?? "")).toBe(page);
 });
 
-test("a run page that does not exist gets no link", () => {
+test("a report does not link to a run's HTML page if that file does not exist", () => {
   expect(pageLinks(join(runs, "index.html"), [runs])("b-1.html")).toBeNull();
   expect(pageLinks(join(runs, "index.html"), [])("a-1.html")).toBeNull();
 });

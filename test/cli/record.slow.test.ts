@@ -184,7 +184,7 @@ test.runIf(isFull)(
 );
 
 test.runIf(isFull)(
-  "record reuses a response's id in later requests, --send can call a new route, and run lists that route as never sent",
+  "the record command writes a request file that reuses response ids and can be extended with a new route",
   async () => {
     const [cwd, env] = [shop(ACCOUNT), await environment()];
     const requests = join(cwd, "shop.requests.yaml");

@@ -54,7 +54,7 @@ test.each([
   [{ seedCount: 3, races: { pairs: 0, unchanged: 3 } }, true],
   [{ seedCount: 3, faults: { pairs: 1, unchanged: 2 } }, false],
 ])(
-  "a campaign counts as out of time only if it tested nothing new: the tally %j gives %s",
+  "a campaign counts as out of time only if it tested nothing new: the counts %j give %s",
   (tally, expected) => {
     expect(isOutOfTime({ stoppedBy: "time", rows: [{ tally } as unknown as CampaignRow] })).toBe(expected);
   },

@@ -68,10 +68,13 @@ function systemOf(version: string, packages: readonly string[]): string {
   return join(folder, "a.sim.mjs");
 }
 
-test.each(["6.19.3", "5.22.0"])("Prisma %s runs, repeats, and rolls a transaction back", async (version) => {
-  const output = await outputOf(systemOf(version, ["client", "adapter-pg"]), { f: "twice" });
-  expect(output).toEqual({ id: expect.stringMatching(/^[\da-f-]{36}$/), code: "P2002", count: 1 });
-});
+test.each(["6.19.3", "5.22.0"])(
+  "Prisma %s runs deterministically and rolls back a transaction that violates a unique constraint",
+  async (version) => {
+    const output = await outputOf(systemOf(version, ["client", "adapter-pg"]), { f: "twice" });
+    expect(output).toEqual({ id: expect.stringMatching(/^[\da-f-]{36}$/), code: "P2002", count: 1 });
+  },
+);
 
 test("Prisma without its driver adapter fails with the npm command that installs the adapter", async () => {
   const { first } = await callTwice(systemOf("5.22.0", ["client"]), { f: "twice" });

@@ -49,7 +49,7 @@ test.each(
   expect(stdout).toContain("Two POST /items both got 201");
 });
 
-test("simulated clients vary their IP addresses to avoid a rate limit, unless the plan lacks the other-addresses rule", async () => {
+test("simulated clients vary their IP addresses to avoid a rate limit, unless the test plan disables that", async () => {
   const file = join(limitedBy("{ windowMs: 86_400_000, limit: 2 }"), "shop.sim.ts");
   const registry = { systems: [await loadServices(file)], invariants: [] };
   const drawn = planOf(registry, { scenario: loadedScenario("calm"), policy: file }, 1);

@@ -190,7 +190,7 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => cache?.get("k"))).toBe(each.name === "async-primary" ? 2 : 6);
   });
 
-  test("async-primary: a compare-and-set costs as much as a set, and 2 when another version is there", async () => {
+  test("async-primary: a compare-and-set sends as many messages as a set, or only one round trip on a version mismatch", async () => {
     const { caches, count } = await calmCluster(byName("async-primary"));
     expect(await count(async () => caches.get(other)?.compareAndSet("k", null, 1))).toBe(2 + 4);
     expect(await count(async () => caches.get(other)?.compareAndSet("k", null, 2))).toBe(2);

@@ -20,7 +20,7 @@ describe("the name of a fuzzer", () => {
     };
   }
 
-  test("is unique: 208 names map to 208 different fuzzers", () => {
+  test("maps to a different fuzzer for every name", () => {
     const fuzzers = new Set(FUZZER_NAMES.map((name) => NAMED_FUZZERS[name]));
     expect(fuzzers.size).toBe(208);
   });

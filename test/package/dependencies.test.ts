@@ -58,7 +58,7 @@ test("the tarball contains every dependency except fast-check, so that npm repla
   ]);
 });
 
-test("optional peers accept every version, so that npm leaves a project's older copy in place", () => {
+test("optional peer dependencies accept every version, so that npm keeps a project's older copy", () => {
   expect(new Set(Object.values(peerDependencies))).toEqual(new Set(["*"]));
 });
 

@@ -100,7 +100,7 @@ describe.skipIf(process.platform === "win32")("in a new clone", () => {
     expect([await call("ready.js test"), await call("ready.js test")]).toEqual(["2 run", "2 run"]);
   });
 
-  test("a git URL builds the package once, and packing never reuses the partial build of npm start", async () => {
+  test("installing from a git URL builds the package once, and npm pack always makes a full build", async () => {
     const { cwd, call } = createCheckout();
     const asDependency = { npm_package_resolved: cwd };
     expect(await call("prepare.js", { _PACOTE_NO_PREPARE_: cwd })).toBe("0 ci bundle writeDeclarations");

@@ -16,7 +16,7 @@ import { type Policy, policyNamed } from "../../src/index.ts";
 import { history, record } from "../engine/check/history-builder.ts";
 import { defined } from "../support/defined.ts";
 
-describe("a run's evidence counts", () => {
+describe("a run's counts of checked operations", () => {
   const run = record(
     history(
       "c2 get - 0..1",
@@ -88,7 +88,7 @@ describe("a run's evidence counts", () => {
     expect([unexplained(9), unexplained(10), unexplained(10, "c2 get - 2..3 key=other")]).toEqual([0, 10, 0]);
   });
 
-  test("excuse nine cache misses after a crash, but treat ten as unexplained", () => {
+  test("excuse a few cache misses after a crash, but treat ten as unexplained", () => {
     const faults = [{ kind: "crash", machine: "n1", startMs: 2, endMs: 3 }] as RunRecord["plan"]["faults"];
     const unexplained = (length: number): number => {
       const misses = Array.from({ length }, (_, index) => `c${index} get - 10..11`);

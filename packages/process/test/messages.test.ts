@@ -83,7 +83,7 @@ describe("a process", () => {
     expect(handled).toBe(false);
   });
 
-  it("calls its functions as methods of the specification", async () => {
+  it("calls init, handle and onStop with `this` bound to the object that defines them", async () => {
     const { supervisor, clock } = createHarness();
     class Greeter {
       readonly name = "greeter";

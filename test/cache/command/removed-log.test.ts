@@ -37,7 +37,7 @@ test.each(Object.entries(MISTAKES))(
 );
 
 test.each(["deleted", "moved away with its folder", "replaced by a copy"])(
-  "the next sync fails after the log was %s, and succeeds after a rewrite",
+  "the next sync fails after the log file was %s, and succeeds after the log is rewritten",
   async (mistake) => {
     const folder = join(emptyFolder(), "node");
     const disk = createFileDisk(folder);

@@ -51,7 +51,7 @@ describe.each(WAYS)(
   "reads from near-cache copies, with $name",
   ({ name: policyName, restartsMax, numRuns }) => {
     testProperty([fc.array(step, { minLength: 8, maxLength: 20 })], { numRuns: amount(10, numRuns) })(
-      "are never expired or staler than staleMsMax, under random partitions and restarts",
+      "are never expired or beyond the staleness limit, under random partitions and restarts",
       async (steps) => {
         const cluster = createCluster(5, {
           replication: 3,

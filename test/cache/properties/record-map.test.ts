@@ -172,7 +172,7 @@ test("RecordMap puts keys with colliding hashes on one page and keeps their slot
   expect([1, 2].map((slot) => map.keyInSlot(slot, hash))).toEqual(TWINS);
 });
 
-test("RecordMap keeps a record marked as voted for when its value is cleared, but not once the record is dropped", () => {
+test('a record\'s "voted for" mark survives clearing its value, but not dropping the record', () => {
   const record = recordOf("a", 1);
   const map = RecordMap.of([record]);
   map.markVoted("a", true);

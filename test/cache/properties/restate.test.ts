@@ -26,7 +26,7 @@ function marked(value: unknown, mark: (name: string, ms: number) => unknown): un
 }
 
 testProperty([message])(
-  "restate, which converts times between clocks, changes every deadline and duration in a message and nothing else",
+  "converting a message between two nodes' clocks changes every deadline and duration, and nothing else",
   (sample) => {
     expect(restate(sample, AS_THEY_ARE)).toEqual(sample);
     const moved = restate(sample, { deadline: (ms) => ms / 2 + 1, span: (ms) => ms / 4 });

@@ -28,7 +28,7 @@ test.each(["getOrLoad", "lookup"])(
   },
 );
 
-test("eviction below bytesMax is reported as a violation, in a script and in a plan", async () => {
+test("a node that evicts while below its memory limit is reported as a violation", async () => {
   const keys = ["a", "b", "c", "d"];
   const limits = { bytesMax: 350, stubsMax: 10 };
   const runScript = (): Promise<void> =>
@@ -55,7 +55,7 @@ test("eviction below bytesMax is reported as a violation, in a script and in a p
   expect((await replayCache(plan)).outcome.violations).toMatchObject([{ invariant: "bounds" }]);
 });
 
-test("a key that stays unreadable fails the script, unless onUnchecked accepts that", async () => {
+test("a key that stays unreadable fails the script, unless the script handles that with an onUnchecked callback", async () => {
   const policy = brokenPaxos((node) => ({
     get: (...args) =>
       args[0].key === "k" ? Promise.reject(new UnavailableError("recovering")) : node.get(...args),

@@ -102,7 +102,7 @@ test("a retried increment counts twice, and the timeline shows the lost response
   expect(report).toMatch(/\.html$/);
 });
 
-test("timers are late under a scenario's faults, unless timerLateMsMax is 0", async () => {
+test("a script's timers fire late under a scenario's faults, unless the maximum timer delay is set to 0", async () => {
   const options = { scenario: "pause-primary", seeds: 3, report: false, onUnchecked() {} } as const;
   async function script(sim: Sim): Promise<void> {
     const startMs = sim.now();

@@ -8,7 +8,7 @@ const withOrigin = (origin: SimulateOptions["origin"]): SimulateOptions => ({
   origin,
 });
 
-test("origin queries queue beyond the concurrency limit, and are rejected beyond queueMax", () =>
+test("origin queries queue beyond the concurrency limit, and are rejected when that queue is full", () =>
   simulate(withOrigin({ concurrency: 2, serviceTime: "100ms", queueMax: 1 }), async (sim) => {
     const startMs = sim.now();
     const ends = ["a", "b", "c", "d"].map((key) =>
@@ -34,7 +34,7 @@ test.each([
   ["finish", 1],
   ["cancel", undefined],
 ] as const)(
-  "with the origin option abandoned: %s, a write that timed out leaves the value %s",
+  "when the origin database is set to %s timed-out queries, a timed-out write leaves the value %s",
   (abandoned, value) =>
     simulate(withOrigin({ concurrency: 1, abandoned }), async ({ origin }) => {
       const error = await origin
@@ -51,7 +51,7 @@ test("an origin outage fails a pending write without committing it", () =>
     expect([await write, await sim.origin.get("k")]).toEqual(["origin-down", undefined]);
   }));
 
-test("a script without an origin is told to add one", async () => {
+test("a script that uses an origin database without configuring one fails with a hint", async () => {
   await expect(simulate(withOrigin(undefined), (sim) => sim.origin.get("k"))).rejects.toThrow(
     "pass an origin",
   );

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { CommandWindow } from "../../../src/server/command-window.ts";
 
-test("CommandWindow grows while it is full and commands are fast, and shrinks while they are slow", () => {
+test("the limit on concurrent commands grows while they are fast, and shrinks while they are slow", () => {
   const window = new CommandWindow();
   window.connections = 1;
   function round(tookMs: number, length = window.share): number {

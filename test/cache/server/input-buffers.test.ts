@@ -189,7 +189,7 @@ test("unauthenticated clients cannot exceed the input buffer limit", async () =>
   expect(peakBytes()).toBeGreaterThan(LIMIT / 2);
 });
 
-test("with inputBytesMax 0, no client is paused or disconnected", async () => {
+test("with the input buffer limit set to 0 (unlimited), no client is paused or disconnected", async () => {
   const { server, connect, pass } = await start({ inputBytesMax: 0 });
   const clients = times(8, () => connect(unfinished(400_000)));
   await pass(5000);

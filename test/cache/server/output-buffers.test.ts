@@ -122,7 +122,7 @@ test.each([
   },
 );
 
-test("output buffers share equal values, and keep values that differ in one byte apart", async () => {
+test("identical replies to several clients are buffered once, and each client still gets its own exact reply", async () => {
   const { server, connect } = await start(0);
   const value = valueOf(0);
   const values = [value, value, value, `${value.slice(0, 200_000)}!${value.slice(200_001)}`];

@@ -2,7 +2,7 @@ import { createControlledClock, ms } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { createRates } from "../../../src/server/rates.ts";
 
-test("100 commands in 2 s give a rate of 50, also when asked again at once, and 0 after an idle second", () => {
+test("the command rate is the count since the last sample divided by the time, and drops to 0 when idle", () => {
   const clock = createControlledClock();
   const totals = { commands: 0, readBytes: 0, writtenBytes: 0 };
   const rates = createRates(clock, totals);

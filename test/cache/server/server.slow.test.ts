@@ -173,7 +173,7 @@ describe("a client connection", () => {
     await client.closed;
   });
 
-  test("is rejected with an error message beyond clientsMax", async () => {
+  test("is rejected with an error message beyond the maximum number of clients", async () => {
     await start(1, { clientsMax: 1 });
     await (await connect()).ask("PING");
     expect(await (await connect()).next()).toBe("-ERR max number of clients reached\r\n");

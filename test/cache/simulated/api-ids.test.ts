@@ -17,7 +17,7 @@ test("each seed generates different API operation IDs, which cover all combinati
   expect(new Set(pairs).size).toBe(9);
 });
 
-test("repeated() rejects instead of looping forever when a request always fails at once", async () => {
+test("the retry helper of simulated API calls rejects instead of looping when a request always fails at once", async () => {
   const ask = () => Promise.reject(new UnavailableError("nobody answers", null));
   await expect(repeated(() => ({ deadlineMs: 100 }), ask)).rejects.toThrow(UnavailableError);
 });

@@ -42,7 +42,7 @@ function agree(from: string, sequence = 0): void {
   arrives(from, { type: "watch-reply", request: 1, sequence, isWatched: true, remainingMs: null });
 }
 
-test("a near-cache copy stops counting on a replica whose sequence numbers show an invalidation still in transit", () => {
+test("a near-cache entry stops relying on a replica while an invalidation from that replica is still in transit", () => {
   agree("n1");
   agree("n2");
   send("n1", { type: "renew", request: 2 });

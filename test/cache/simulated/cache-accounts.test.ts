@@ -29,7 +29,7 @@ test("the simulator flags a node whose writesLost statistic exceeds the number o
   expect(isWithin(2 ** 32)).toBe(false);
 });
 
-test("the records gauge allows 1.5 times recordsMax, and 4.5 times after a restart", () => {
+test("the record count check allows 1.5 times the record limit, and three times that after a restart", () => {
   const holding = (level: number): Cache =>
     ({ getUsage: () => [{ what: "records", level, max: 4 }], getStats: () => ({}) }) as unknown as Cache;
   const plan = cachePlan({ thresholds: { recordsMax: 4 } });
@@ -104,7 +104,7 @@ test("a node counts as having fetched data from peers only after a restart or a 
   expect(hasTakenOverIn(inEpoch(2), steady, 1)).toBe(false);
 });
 
-test("isFull and usageOf use the plan's recordsMax, not the limit that the node reports", () => {
+test("the simulator judges whether a node is full by the configured record limit, not the one that the node reports", () => {
   const holding = (count: number, max: number): Cache =>
     ({
       getUsage: () => [{ what: "records", level: count, max }],

@@ -29,7 +29,7 @@ test("predictions that are all twice the measured values have no error in their 
   });
 });
 
-test("accuracyOf reports two predictions as misordered only if their measurements differ by more than the noise", () => {
+test("two predicted costs count as wrongly ordered only if their measurements differ by more than the noise", () => {
   const rows = [
     row(0, "a", 110, 100, 1),
     row(0, "b", 100, 110, 1),

@@ -95,7 +95,7 @@ describe("abd with a clock skew bound of 100 ms serves a value", () => {
   });
 });
 
-test("the naive policy ignores clockSkewMs and serves an expired value", async () => {
+test("the naive policy ignores the clock skew bound and serves an expired value", async () => {
   const { outcome } = await replayCache(
     reads([450, 590], off(["n2", -100]), { policy: "naive", clockSkewMs: 100 }),
   );
@@ -103,7 +103,7 @@ test("the naive policy ignores clockSkewMs and serves an expired value", async (
   expect(outcome.violations.map(({ invariant }) => invariant)).toContain("no-expired-hit");
 });
 
-describe("a plan whose actual clock skew exceeds its clockSkewMs", () => {
+describe("a test plan whose actual clock skew exceeds its declared bound", () => {
   const plan = reads([560], off(["n2", -100]), { clockSkewMs: 20 });
   const why = (of: Plan, isStrict = false) => {
     const reason = reasonOf({ systems, invariants }, of, isStrict);
@@ -125,7 +125,7 @@ describe("a plan whose actual clock skew exceeds its clockSkewMs", () => {
     [true, "fault-budget"],
     [false, undefined],
   ])(
-    "for an invariant with dependsOnClocks %s, gives a violation the excuse %s",
+    "excuses a violation only if its invariant depends on clocks (depends: %s, excuse: %s)",
     async (dependsOnClocks, mark) => {
       const { record } = (await replayCache(plan)).outcome;
       const violations = judge(record, [{ ...noExpiredHit, dependsOnClocks }], undefined);
@@ -199,7 +199,7 @@ describe("a stale read under a clock fault", () => {
       [{ ...defined(step[0]), startMs: 1000 }],
       declaring({ extraSkewMs: 0 }),
     ],
-  ])("with %s, whether it is excused is %s", async (_, isExcused, faults, policy, name = policy.name) => {
+  ])("with %s is excused: %s", async (_, isExcused, faults, policy, name = policy.name) => {
     const { record } = (await replayCache(cachePlan({ operations }))).outcome;
     const plan = { ...record.plan, faults, policy: name };
     const history = record.history.map((each) => (each.kind === "get" ? { ...each, value: "old" } : each));

@@ -13,7 +13,7 @@ function node(id: string, held: Configuration, isUp = true): SeenNode {
   return { id, insights: [{ members }], clock: createSystemClock(), backing: null, isUp };
 }
 
-test("decidedTwice reports two running nodes that have different members for the same epoch", () => {
+test("two running nodes with different member lists for the same epoch are reported", () => {
   const self = node("a", configuration(3, "a", "b"));
   const judge = (other: SeenNode) =>
     decidedTwice({ nodes: new Map([self, other].map((n) => [n.id, n])) }, self);

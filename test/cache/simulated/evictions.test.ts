@@ -17,19 +17,19 @@ const plan = cachePlan({
   phases: { healMs: 1500, settleMs: 5000, endMs: 6000 },
 });
 
-describe("a plan with limits.stubsMax has nodes that evict", () => {
+describe("eviction in a simulated cluster", () => {
   test("a miss of an evicted key is not a violation", async () => {
     const { outcome } = await replayCache(plan);
     expect(endings(outcome)).toMatchObject({ "get a": "miss", "get b": "b", "get c": "c" });
     expect(outcome.violations).toEqual([]);
   });
 
-  test("but a plan without it has a full node reject the write", async () => {
+  test("a full node rejects the write if the test plan does not enable eviction", async () => {
     const { outcome } = await replayCache({ ...plan, thresholds: { recordsMax: 2 } });
     expect(endings(outcome)).toMatchObject({ "set c": "fail", "get a": "a" });
   });
 
-  test("a node that evicts below its configured limit violates bounds", async () => {
+  test("a node that evicts below its configured limit is reported as a violation", async () => {
     const small = (options: CacheOptions): CacheOptions => ({
       ...options,
       limits: { ...options.limits, recordsMax: 1 },

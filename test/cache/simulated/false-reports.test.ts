@@ -113,7 +113,7 @@ test("the simulator does not believe that a node is restarting just because it r
   expect(nodes.map((node) => node.isStartingOver?.())).toEqual([false, false, false]);
 });
 
-test("a crashed node that never reports recovery counts as having lost its data at 5 s, but no longer at 70 s", () => {
+test("a crashed node that never reports recovery counts as without data soon after its crash, but not a minute later", () => {
   function isExceededByCrashAt(secondMs: number): boolean {
     const faults: Plan["faults"] = [
       { kind: "crash", machine: "n1", startMs: 100, endMs: 200 },
@@ -135,7 +135,7 @@ test("a crashed node that never reports recovery counts as having lost its data 
   expect([5000, 70_000].map(isExceededByCrashAt)).toEqual([true, false]);
 });
 
-test("a node's claim to be full excuses violations only if the workload could really reach recordsMax", () => {
+test("a node that reports being full has its violations excused only if the workload could reach its record limit", () => {
   const broken = defineInvariant({
     name: "broken",
     summary: "Fails if it sees any operation.",
@@ -153,7 +153,7 @@ test("a node's claim to be full excuses violations only if the workload could re
   ]);
 });
 
-test("a node's report that it loaded a value without a fill operation is recorded under naive and ignored under abd", async () => {
+test("a node's report of a value loaded without a cache fill is recorded under the naive policy and ignored under abd", async () => {
   const system = createCacheSystem(policies, {
     openCache,
     createCache(options) {

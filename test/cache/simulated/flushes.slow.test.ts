@@ -37,7 +37,7 @@ test("the flushes scenario catches a node that stores an earlier in-flight write
   expect(await isBroken(sound, seed)).toBe(false);
 });
 
-test("the bounds invariant reports a node that hashes more bytes in one step than the bytesPerEvent threshold", async () => {
+test("the resource limit check reports a node that hashes more bytes in one step than allowed", async () => {
   const system = plant(abd, {}).sound;
   const plan = drawPlan(loadedScenario("large-store"), {
     seed: 1,

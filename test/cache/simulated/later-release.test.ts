@@ -16,7 +16,7 @@ test("two releases exchange messages in wire version 2, and the older one reject
   expect(() => present.decode(frame)).toThrow("wire version 3; this node speaks 2");
 });
 
-test("the threshold laterMessages selects which machines run the later wire format", () => {
+test("a test plan's setting selects which machines run the newer wire format", () => {
   const machines = ["n1", "n2", "n3", "n4"];
   const having = (thresholds: Record<string, number>) =>
     machines.filter((machine) => wireFormatsOf({ cluster: { machines } as never, thresholds }, machine));

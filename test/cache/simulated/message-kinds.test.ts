@@ -113,7 +113,7 @@ test("a crash triggered by sending a result to a client hits the node that sent 
   expect((await greet(aimed("effect: crash, target: result"))).restarted).toEqual(["n1"]);
 });
 
-test("a misspelt kind is rejected if the policy declares its kinds", async () => {
+test("a fault that names a misspelt message kind is rejected if the policy declares its message kinds", async () => {
   await expect(greet({ fault: crashAfter("helo"), messageKinds: ["hello"] })).rejects.toThrow(
     /got "helo".*hello/,
   );

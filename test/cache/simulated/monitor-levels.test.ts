@@ -25,11 +25,11 @@ test.each([
   [{}, false],
   [{ monitors: "all" as const }, true],
   [{ invariants: ["no-needless-messages"] }, true],
-])("with settings %o, whether the no-needless-messages invariant is enabled is %s", (settings, isCounted) => {
+])("with settings %o, the check for unnecessary messages is enabled: %s", (settings, isCounted) => {
   expect(drawPlan({ ...SCENARIO, ...settings }).invariants.includes("no-needless-messages")).toBe(isCounted);
 });
 
-test("a policy that leaks 50 timers passes by default, and fails with monitors: all or in an older saved plan", async () => {
+test("a policy that leaks timers passes the default checks, and fails when all runtime checks are enabled", async () => {
   const withTimers: Policy = {
     ...abd,
     create(kit) {
@@ -46,7 +46,7 @@ test("a policy that leaks 50 timers passes by default, and fails with monitors: 
   }
 });
 
-test("with monitors: sampled, the first ten seeds and about one in eight later ones run all runtime checks", () => {
+test("with sampled runtime checks, the first seeds and a fraction of the later ones run the full set", () => {
   const seeds = seedsWithAll({ monitors: "sampled" }, 410);
   expect(seeds[9]).toBe(10);
   expect(seeds.length - 10).toBeGreaterThan(35);
@@ -61,7 +61,7 @@ test.each([{ monitors: "all" }, { monitors: "sampled", worlds: "small" }])(
 );
 
 test.each(["last-arrival-wins", "votes-at-once", "forgets-deletes-early"])(
-  "the basic monitors find the planted bug %s, and nothing without it",
+  "the basic runtime checks find the planted bug %s, and report nothing without it",
   async (name) => {
     const { scenario, base, planted, sound } = bugs.find((bug) => bug.name === name)!;
     const plan = { ...drawPlan(`scenarios/${scenario}.yaml`, { policy: base }), monitors: "basic" as const };

@@ -87,7 +87,7 @@ describe("simulated workloads with more operation kinds", () => {
   });
 
   test.runIf(isFull).each(presentSubjects(policies).filter(({ hasFixedOwners }) => hasFixedOwners))(
-    "waitForOthersMs cuts overlapping loads across machines to under an eighth, with $name",
+    "waiting for other nodes' loads removes most overlapping loads across machines, with $name",
     async (policy) => {
       let apart = 0;
       let together = 0;

@@ -197,7 +197,7 @@ test("restart-after-full-disks catches a node that acknowledges writes which its
   await expectCaught({ ...plan, cluster, invariants: ["linearizable"] }, ignoresRejections, /found/);
 });
 
-describe("the foreign-disk fault", () => {
+describe("the fault that gives a node another cluster's disk", () => {
   const plan = regression("leftover-volume-empties-the-cluster");
 
   test("installs a disk from another cluster, and replays deterministically", async () => {
@@ -207,7 +207,7 @@ describe("the foreign-disk fault", () => {
     expect(second.events).toEqual(first.events);
   });
 
-  test("is recorded as missed if it is due before the cluster has formed", async () => {
+  test("is recorded as not injected if it is due before the cluster has formed", async () => {
     const faults = plan.faults.map((fault) => ({ ...fault, startMs: 10 }));
     const { record } = await run({ ...plan, faults }, { system: cacheSystem, invariants: [] });
     expect(record.missedFaults).toEqual(faults);

@@ -12,7 +12,7 @@ async function problemsOf(change: (cache: Cache) => Partial<Cache>): Promise<str
   return violations.map(({ summary }) => summary);
 }
 
-test("the simulator accepts a near-cache hit up to staleMsMax after another node has cleared the namespace", async () => {
+test("the simulator accepts a near-cache hit within the staleness limit after another node has cleared the namespace", async () => {
   expect(await problemsOf(() => ({}))).toEqual([]);
 });
 

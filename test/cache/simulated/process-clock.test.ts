@@ -21,7 +21,7 @@ async function brokenWith(thresholds: Readonly<Record<string, number>>, change =
   return violations.map(({ invariant }) => invariant);
 }
 
-test("with workPerTurn, a node yields to the event loop and violates no invariant", async () => {
+test("with a limit on work per event loop turn, a node yields and violates no invariant", async () => {
   let waits = 0;
   const counting = (clock: Clock): Clock => ({
     ...clock,

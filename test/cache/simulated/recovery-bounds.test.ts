@@ -21,7 +21,7 @@ async function outcomeOf(plan: Plan, policy: Policy) {
   };
 }
 
-test("each policy with guarantees declares a recoveryMs bound", () => {
+test("each policy with guarantees declares a maximum recovery time", () => {
   const silent = policies.filter(
     ({ promises, faultBudget }) => promises.length > 0 && !("recoveryMs" in faultBudget),
   );

@@ -66,7 +66,7 @@ describe("abd, where values expire by monotonic clocks", () => {
     expect(outcome.violations).toEqual([]);
   });
 
-  test("is excused for an expired hit when clocks drift more than clockDriftPpm", async () => {
+  test("is excused for an expired hit when clocks drift more than the declared bound", async () => {
     const plan = reads([560], [drift("n1", -200_000), drift("n2", -200_000), drift("n3", -200_000)], {
       clockSkewMs: 1000,
     });
@@ -119,7 +119,7 @@ describe("runs of the scenario clock-jump-relative", () => {
     return new Set(outcomes.flatMap(({ violations }) => violations.map(({ invariant }) => invariant)));
   }
 
-  test("have the same history and expiry allowance with and without wall clock faults", async () => {
+  test("give clients the same results with and without wall clock faults", async () => {
     expect(plans.flatMap(({ faults }) => faults).filter(onWalls).length).toBeGreaterThan(4);
     const right = await runAll((plan) => ({
       ...plan,
@@ -132,7 +132,7 @@ describe("runs of the scenario clock-jump-relative", () => {
     }
   });
 
-  test("export their early-expiry allowance as clockSkewMs for external checkers", () => {
+  test("export their tolerance for early expiry as a clock skew bound for external checkers", () => {
     for (const { record } of wrong) {
       expect(recordedRun(record).clockSkewMs).toBe((record.expiryAllowanceUs ?? Number.NaN) / 2000);
     }

@@ -64,7 +64,7 @@ test("an origin database at twice its capacity rejects half of the queries, and 
   expect(Number(quantileOf(waitsMs, 0.5)) / 200).toBeCloseTo(1, 1);
 });
 
-test("in a sampled run, each hot key is loaded once per TTL", async () => {
+test("when only a sample of the traffic is simulated, each hot key is still loaded once per TTL", async () => {
   const { valueOf } = await measured({
     application: { reads: "getOrLoad", ttl: "30s" },
     workload: { rate: 5000, popularity: { kind: "hot", keys: 100, share: "100%" } },
@@ -72,7 +72,7 @@ test("in a sampled run, each hot key is loaded once per TTL", async () => {
   expect(Number(valueOf("origin-load")) / (100 / 30)).toBeCloseTo(1, 1);
 });
 
-test("in a sampled run, reads of a hot key miss while it is reloaded after each write", async () => {
+test("when only a sample of the traffic is simulated, reads of a hot key still miss while it is reloaded", async () => {
   const { valueOf } = await measured({
     origin: { concurrency: 1000, serviceTime: "400ms" },
     application: { warm: 2 },

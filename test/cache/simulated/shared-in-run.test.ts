@@ -13,7 +13,7 @@ const plan = {} as Plan;
 test.each([
   { what: "from the first lives of its machines", first: 1 },
   { what: "from later lives, if the first ones had another release", first: 2 },
-])("sharedInRun starts with fresh state on a second run of the same plan, $what", ({ first }) => {
+])("state shared between a run's nodes is fresh on a second run of the same plan, $what", ({ first }) => {
   const noted = sharedInRun((): string[] => []);
   const incarnations = [
     { id: "n1", incarnation: first },

@@ -27,7 +27,7 @@ test.each([
   { name: "with the earlier write", held: RECORD, emptiedUs: 20, isTooEarly: false },
   { name: "without a write acknowledged after its restart", held: null, emptiedUs: 5, isTooEarly: false },
 ])(
-  "whether it is a violation for a node that lost its memory to vote $name is $isTooEarly",
+  "a node that lost its memory and votes $name is reported: $isTooEarly",
   ({ held, emptiedUs, isTooEarly }) => {
     const nodes = [replica("n1", RECORD), replica("n2", RECORD), replica("n3", held, emptiedUs)];
     const view = {

@@ -301,7 +301,7 @@ describe("the monitor for unjustified store-full errors", () => {
   });
 });
 
-test("forgottenTooEarly reports a replica that drops a key's record while another still holds an older version", () => {
+test("a replica is reported if it drops a key's record while another still holds an older version", () => {
   const self = replica("n1", null);
   const forgets = (held: CacheRecord | null) =>
     forgottenTooEarly(viewOf([self, replica("n2", held)]), self, record(2));
@@ -330,7 +330,7 @@ test("a replica that stores an older version after dropping a newer record is re
   expect(former.holds(record(2))).toBeNull();
 });
 
-test("tooFarAhead reports a loaded value whose version is so high that a later write could get a lower one", () => {
+test("a loaded value is reported if its version is so high that a later write could get a lower one", () => {
   const revision = { number: 1, node: "n1", incarnation: 1 };
   const loaded = record(4, { version: { counter: 4, node: "", incarnation: 1, revision } });
   const among = (...forgotten: readonly number[]) =>

@@ -54,7 +54,7 @@ test.each(["abd", "quorum", "paxos", "multi-paxos"])(
   },
 );
 
-test("a torn tail loses only the unfinished write", async () => {
+test("a write-ahead log with a torn last entry loses only that unfinished write", async () => {
   const log = await writeLog("abd", "y".repeat(2 * SECTOR_BYTES));
   const sector = log.length - (log.length % SECTOR_BYTES) - SECTOR_BYTES;
   for (const torn of [

@@ -25,7 +25,7 @@ test.each([
   ["is not compacted while they fit into the slack", 0, 0],
   ["is compacted once they exceed the slack", 1, 1],
 ])(
-  "a log opened on a full disk counts its startup entry with later entries, and %s",
+  "a write-ahead log opened on a full disk appends its startup entry and later entries, and %s",
   async (_, excessBytes, rewrites) => {
     const [clock, format] = [createControlledClock(), createLogFormat()];
     const disk = new FakeDisk(format.nodeState({ ...STATE, incarnation: 1 }));

@@ -227,7 +227,7 @@ describe("readLog", () => {
     [0, "FAAAAJqHjykBAwRuMQIBAAEBBG4xAAAANlqYlQ=="],
     [300, "FgAAAEv5TGABBARuMQIBAAEBBG4xAAAArAIU+5jO"],
   ] as const)(
-    "the header is written exactly as the previous release wrote it (forgotten counter %i)",
+    "the header is written exactly as the previous release wrote it, with %i as the highest dropped version counter",
     ([forgotten, head]) => {
       const bytes = format.nodeState(incarnationState({ incarnation: 2, known: [], membership, forgotten }));
       expect(Buffer.from(bytes).toString("base64")).toBe(head);
@@ -240,7 +240,7 @@ describe("readLog", () => {
     ).toBe(70_000);
   });
 
-  test("keeps the highest promised counter distinct from the highest counter of a dropped record", async () => {
+  test("reads back the highest promised version counter separately from the highest counter of a dropped record", async () => {
     const own = { node: "n1", incarnation: 3 };
     for (const known of [[], [own], [own, { node: "n2", incarnation: 2 }]]) {
       const written = incarnationState({ membership, known, forgotten: 3, promised: 7 });

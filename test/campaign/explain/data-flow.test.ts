@@ -51,7 +51,7 @@ test("a replay shows a policy's variables as they were at each event, even if th
   expect(states.after("n1", events.length)?.describe()).toMatchObject({ policy: { deleting: [] } });
 });
 
-test("an error in variables() is shown and leaves the trace unchanged", async () => {
+test("a replay shows an error thrown by a policy's variables() method, and its trace is unchanged", async () => {
   const broken = await replay(
     plan,
     repeatedDelete({
@@ -96,7 +96,7 @@ test.each([
   expect(faultText(fault)).toBe(text);
 });
 
-test("briefData keeps the top-level fields of a long message body", () => {
+test("a long message body is abbreviated to its top-level fields", () => {
   expect(briefData({ log: Array.from({ length: 90 }, () => ({ key: "k" })), view: 2 })).toBe(
     "{log=[90 items] view=2}",
   );

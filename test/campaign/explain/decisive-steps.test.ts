@@ -139,7 +139,7 @@ const reminding: Policy = {
   },
 };
 
-test("the steps of a stale read include the timer and the message that put the old value back", async () => {
+test("the explanation of a stale read includes the timer and the message that put the old value back", async () => {
   const stale = cachePlan({
     policy: "reminding",
     cluster: { machines: ["n1", "n2", "n3"], replication: 3, durability: "journal" },
@@ -232,7 +232,7 @@ test("the text diagram draws messages, losses and faults, unless it is too wide"
   expect(textDiagram(steps, 11).rows).toEqual([]);
 });
 
-test("a 14-step explanation is summarized by its suspect call, its fault and its last eight calls", () => {
+test("the summary of a long explanation keeps the suspect call, the fault and the last eight calls", () => {
   const steps = Array.from({ length: 14 }, (_, index) => ({ call: index === 2 ? null : index }));
   const opening = openingSteps(steps, ({ call }) => call === 0);
   expect(opening.map(({ call }) => call)).toEqual([0, null, 6, 7, 8, 9, 10, 11, 12, 13]);

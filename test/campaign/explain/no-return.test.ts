@@ -77,7 +77,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
   });
 
   test.each([99, 20])(
-    "finds the same moment with under a quarter of the reruns when told to try random choice %i first",
+    "needs far fewer reruns for the same result when told to try random choice %i first",
     async (suspect) => {
       const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
       const probed = await found(run, { runs: 3, isSuspect: ({ activity }) => activity === `c${suspect}` });
@@ -87,7 +87,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
     },
   );
 
-  test("finds the same moment with under a third of the reruns when it samples only ten runs at each step", async () => {
+  test("finds the same moment with far fewer reruns when it samples fewer runs at each step", async () => {
     const run: ToyRun = { timesUs: times(200), fails: (values) => (values[99] ?? 1) < 0.1 };
     const [probed, full] = [await found(run, { runs: 10 }), await found(run)];
     expect(probed.jump).toEqual({ ...full.jump, after: { fromUs: 1000, failures: 25, runs: 25 } });
@@ -104,7 +104,7 @@ describe("the search for the moment after which a failure is inevitable", () => 
     }
   });
 
-  test("finds a rise from 70% to 100% failures with ten samples per step whenever full sampling finds it", async () => {
+  test("finds a small rise in the failure rate with few samples whenever full sampling finds it", async () => {
     let foundCount = 0;
     for (let decisive = 1; decisive < 40; decisive++) {
       const run: ToyRun = { timesUs: times(40), fails: (values) => (values[decisive] ?? 1) < 0.7 };

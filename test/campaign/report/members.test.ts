@@ -78,7 +78,7 @@ describe("membership changes in reports", () => {
   });
 });
 
-test("an unfinished change lasts until the end of the run, and its node never becomes a member", async () => {
+test("the run page shows an unfinished membership change as lasting until the end of the run", async () => {
   const stuck = await replayCache({
     ...plan,
     changes: [{ atMs: 1000, add: ["s1"] }],

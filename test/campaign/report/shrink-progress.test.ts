@@ -7,8 +7,11 @@ test.each([
   [1, "2 faults (one per hit, split from 1), "],
   [2, "2 faults, "],
   [3, "2 faults (down from 3), "],
-])("shrink's progress line says how its 2 faults relate to the original plan's %i", (original, text) => {
-  const faults = ["n1", "n2"].map((machine) => ({ kind: "crash", machine, startMs: 1, endMs: 2 }) as const);
-  const progress = { plan: cachePlan({ faults }), counts: { tried: 1 } as AttemptCounts, elapsedMs: 1 };
-  expect(shrinkProgressText(progress, original)).toContain(text);
-});
+])(
+  "the shrinker's progress line compares the current number of faults with the original %i",
+  (original, text) => {
+    const faults = ["n1", "n2"].map((machine) => ({ kind: "crash", machine, startMs: 1, endMs: 2 }) as const);
+    const progress = { plan: cachePlan({ faults }), counts: { tried: 1 } as AttemptCounts, elapsedMs: 1 };
+    expect(shrinkProgressText(progress, original)).toContain(text);
+  },
+);

@@ -21,7 +21,7 @@ function campaign(policy: string, options: Partial<CampaignOptions> = {}) {
   });
 }
 
-describe("a campaign with failuresMax", () => {
+describe("a campaign with a limit on the number of failures", () => {
   test("stops at the seed that reaches the limit, and counts no later seed", async () => {
     const report = await campaign("throwing", { failuresMax: 3 });
     expect(report).toMatchObject({ isComplete: false, stoppedBy: "failures" });
@@ -51,7 +51,7 @@ describe("a campaign with failuresMax", () => {
   });
 });
 
-describe("the point at which failuresMax stops a campaign", () => {
+describe("the point at which the failure limit stops a campaign", () => {
   const parts = [
     { jobIndex: 0, first: 1, last: 3, failed: [2] },
     { jobIndex: 0, first: 4, last: 6, failed: [] },
@@ -143,7 +143,7 @@ test("a time budget beyond the maximum timer delay does not stop a campaign at o
   expect(report).toMatchObject({ isComplete: true, stoppedBy: null });
 });
 
-test("a campaign limited to seeds 3 to 9 does not rerun seed 3 for determinism as if it were the first seed", async () => {
+test("a campaign over a later slice of seeds does not rerun that slice's first seed to check determinism", async () => {
   const report = await campaign("central", { slice: { first: 3, last: 9 } });
   expect(report.rows.map(({ tally }) => tally.rerunCount)).toEqual([0, 0]);
 });

@@ -52,7 +52,7 @@ describe("groupFindings", () => {
     expect(group).toMatchObject({ finding: small, seedCount: 7 });
   });
 
-  test("merges two findings that differ only in their counterexample's operations, unlike groupFingerprints", () => {
+  test("merges two findings that differ only in their counterexample's operations", () => {
     const both = [finding({}), finding({ shape: ["get ok, a miss"], seedCount: 3 })];
     expect(groupFindings(both)).toMatchObject([{ seedCount: 5 }]);
     expect(groupFingerprints(both).map(({ seedCount }) => seedCount)).toEqual([2, 3]);
@@ -108,7 +108,7 @@ describe("groupFindings", () => {
     expect(two).toBe(one);
   });
 
-  test("seedsByName adds up the failing seeds of one invariant's different counterexamples", () => {
+  test("adds up the failing seeds of one invariant's different counterexamples", () => {
     const both = [finding({}), finding({ shape: ["another"], seedCount: 3 })];
     expect(seedsByName(both)).toMatchObject([{ name: "linearizable", seedCount: 5 }]);
   });

@@ -82,7 +82,7 @@ test("a guided search varies only the plans that were the first to reach a new s
   expect(firsts.every(({ first }) => first === 3 || first === partsOf(seeds[29] as number).first)).toBe(true);
 });
 
-test("a variation's seed encodes the original seed and up to three variation steps", () => {
+test("a mutated plan's seed encodes the original seed and up to three mutation steps", () => {
   const once = variedSeed(17, 0.5);
   const twice = variedSeed(once, 0);
   expect(partsOf(17)).toEqual({ first: 17, variations: [] });

@@ -99,7 +99,7 @@ test.each([
   },
 );
 
-test("13 failing seeds against the base's 6 count as a regression if they include those 6, but not if all are different", () => {
+test("more failing seeds than in the base build count as a regression only if they include the base build's failing seeds", () => {
   const failing = (first: number, length: number): DocumentRow[] => [
     row(20, [lost(length, { seeds: Array.from({ length }, (_, at) => first + at) })]),
   ];
@@ -152,7 +152,7 @@ test("a failure is undecided if the base build had no time for a single run of i
   expect(results.map((parts) => summaryVerdict([now], [], parts))).toEqual([UNDECIDED, FAILED]);
 });
 
-test("a seed that fails only with the code change leaves the verdict undecided until it is shown to be a new bug or not", () => {
+test("a seed that fails only after a code change leaves the CI verdict undecided until that seed has been examined", () => {
   const failing = (seeds: number[]): DocumentRow => row(20, [lost(seeds.length, { seeds })]);
   const [now, before] = [failing([1, 2, 3]), failing([1, 2, 4])];
   const examined = (seed: number, proof: string | null): Partial<ExtraRuns> => ({
@@ -173,19 +173,19 @@ test("a failure that the base build also has needs extra runs only if it is freq
   expect([needsRuns(120, 10), needsRuns(120, 84), needsRuns(400, 400)]).toEqual([[false], [true], [false]]);
 });
 
-test("a comparison with the base build asks for more runs after only 16 changed runs, even if fewer of them fail", () => {
+test("a comparison with the base build asks for more runs if it has only a few, even if the failure rate fell", () => {
   expect(judgeFailures(report(altered(16, 2)), report(row(16, [lost(3)])), noExtraRuns())).toMatchObject([
     { needsRuns: true },
   ]);
 });
 
-test("a rise from 1 to 3 failures in each of 20 scenarios counts as a regression", () => {
+test("a small rise in failures in each of many scenarios counts as a regression", () => {
   const rows = (count: number): DocumentRow[] =>
     Array.from({ length: 20 }, (_, at) => row(4, [lost(count)], `s${at}`));
   expect([verdicts(rows(3), rows(1)), verdicts(rows(3), rows(3))]).toEqual(["worse", "known"]);
 });
 
-test("three more failing seeds in each of three scenarios count as a regression, unless other seeds also stopped failing", () => {
+test("a few more failing seeds in several scenarios count as a regression, unless other seeds also stopped failing", () => {
   const rows = (seeds: number[]): DocumentRow[] =>
     ["a", "b", "c"].map((name) => row(20, [lost(seeds.length, { seeds })], name));
   const before = rows([1, 2, 3, 4, 5]);
@@ -201,7 +201,7 @@ test.each([
   [[], 0.5, 1],
   [[1], 0.5, 0],
 ])(
-  "extra comparison runs double each round within the time left: after %j seeds, with time for %d, come %d",
+  "after rounds of %j seeds and with time for %d more, the next round of a build comparison runs %d",
   (earlier, affordable, size) => {
     expect(nextRoundSize(earlier, affordable)).toBe(size);
   },
@@ -218,13 +218,13 @@ test("a failure that the base build also has gets no extra runs once another fai
   expect([unsettled(1), unsettled(20)]).toEqual([["outage", "quiet"], []]);
 });
 
-test("a failure that the base build shows only when its seed is replayed is known at 1 of 200 runs, and a regression at 30", () => {
+test("a failure that the base build shows only on replay counts as pre-existing if it is rare, and as a regression if it is frequent", () => {
   const experiment = { ...noExtraRuns(), repeated: [row(200, [])], replayed: [row(1, [lost(1)])] };
   const judged = [1, 30].flatMap((count) => judgeFailures(report(row(200, [lost(count)])), null, experiment));
   expect(judged.map(({ verdict }) => verdict)).toEqual(["known", "worse"]);
 });
 
-test("against the base's 4 failures in 20 runs, 7 failures need more seeds to judge, but 4 or 20 do not", () => {
+test("a moderate rise in failures over the base build needs more seeds to judge, but no rise or a large one does not", () => {
   const judged = [4, 7, 20].flatMap((count) =>
     judgeFailures(report(row(20, [lost(count)])), report(row(20, [lost(4)])), noExtraRuns()),
   );
@@ -266,7 +266,7 @@ function race(names: string[], damage: Violation["damage"] = "lost data", listsR
 }
 
 test.each([true, false])(
-  "a known race is new when it affects another route (baseline lists routes: %s)",
+  "a race already in the baseline is reported as new when it affects another route (baseline lists routes: %s)",
   (listsRoutes) => {
     const before = race(["POST /a", "POST /b"], "lost data", listsRoutes);
     expect(verdicts(race(["POST /b"]), before)).toBe("known");
@@ -311,7 +311,7 @@ test.each([
   [1, "absent"],
   [500, "known"],
 ])(
-  "a baseline's failure at seed %i counts as %s on the base build if a rerun of seeds 1 to 20 there passes",
+  "a baseline failure at seed %i is classed as %s after the base build passes a rerun of seeds 1 to 20",
   (seed, verdict) => {
     const failing = report(row(20, [lost(1, { seed })]));
     expect(judgeFailures(failing, failing, { ...noExtraRuns(), repeated: [row(20, [])] })).toMatchObject([
@@ -328,7 +328,7 @@ test.each([
   ["basic", "basic", true],
   ["basic", "all", true],
 ] as const)(
-  "whether a failure found with %s runtime checks counts as fixed by a pass with %s checks is %s",
+  "a failure found with %s runtime checks counts as fixed by a pass with %s checks: %s",
   (before, now, isGone) => {
     const { vanished, dropped } = compareWith(
       report({ ...row(20, []), monitorLevel: now }),

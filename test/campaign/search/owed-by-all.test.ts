@@ -3,7 +3,7 @@ import { knownInvariants as invariants } from "../../../sim/cache/invariants/ind
 import { UNIVERSAL_CHECKS } from "../../../sim/campaign/search/finding-causes.ts";
 import { assertionsHold } from "../../../sim/engine/check/invariants/assertions-hold.ts";
 
-test("UNIVERSAL_CHECKS lists exactly the invariants marked isUnconditional", () => {
+test("the list of checks that apply to every policy has exactly the invariants declared as unconditional", () => {
   const unconditional = [...invariants, assertionsHold].filter(
     ({ isUnconditional }) => isUnconditional === true,
   );

@@ -17,7 +17,7 @@ function tallyOf(kinds: readonly string[], recoveryUs: number | null): RecoveryT
 
 const NONE: readonly RecoveryTally[] = [];
 
-test("the recovery tally counts a run once for each kind of fault that it had", () => {
+test("recovery statistics count a run once for each kind of fault that it had", () => {
   const merged = [tallyOf(["crash", "loss", "crash"], 5), tallyOf(["loss"], null)].reduce(
     mergeRecoveries,
     NONE,

@@ -48,7 +48,7 @@ test("the scheduler gives most time to the job that still finds new behaviour, a
   expect(Math.min(first, last)).toBeGreaterThan(0.02 * 600_000);
 });
 
-test("similar jobs get the same time, however long their runs take", () => {
+test("scenarios of equal weight get the same time, however long their runs take", () => {
   const slow: Toy = { ...finished, msPerSeed: 500 };
   const [one = 0, other = 0] = shareOut([finished, slow], 600_000);
   expect(one / other).toBeGreaterThan(0.8);
@@ -62,7 +62,7 @@ test("a job's share of time is proportional to its scenario's weight", () => {
   expect(other / one).toBeLessThan(4.5);
 });
 
-test("a job with weight 8 that finds no new coverage still gets over three times the runs of one that does", () => {
+test("a heavily weighted scenario gets more runs than a light one, even if only the light one finds new coverage", () => {
   const [one = 0, other = 0] = shareOut([fertile, { ...finished, weight: 8 }], 600_000);
   expect(other).toBeGreaterThan(3 * one);
 });
@@ -82,7 +82,7 @@ test("a job that starts finding new coverage after 1,000 seeds gets more time th
   expect(used).toBeGreaterThan(4 * wasted);
 });
 
-test("a job with long runs gets no more than its share in the first minute either", () => {
+test("a scenario with slow runs gets no more than its share of time, even in the first minute", () => {
   const slow: Toy = { ...finished, msPerSeed: 5000 };
   const [first = 0, ...others] = shareOut([slow, ...Array.from({ length: 11 }, () => finished)], 60_000);
   expect(first).toBe(5000);
@@ -93,7 +93,7 @@ test("the job with the highest weight runs first", () => {
   expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
 });
 
-test("a job with firstTurn runs once although a job with 200 times its weight takes the remaining time", () => {
+test("a scenario that is guaranteed a first turn runs once even if a much heavier one takes all remaining time", () => {
   const [, early, late] = shareOut(
     [{ ...finished, weight: 200 }, { ...finished, firstTurn: 0.1 }, finished],
     2000,
@@ -124,7 +124,7 @@ test.each([
   { reason: "policy-unused", needsPolicy: true, runsBefore: 3 },
   { reason: "policy-unused", needsPolicy: false, runsBefore: 20 },
 ])(
-  "a heavily weighted job whose runs test nothing ($reason) gets $runsBefore runs before a useful job finishes",
+  "a high-priority scenario whose runs test nothing ($reason) gets $runsBefore runs before a useful scenario finishes",
   ({ reason, needsPolicy, runsBefore }) => {
     const take = sameSeeds({ first: 1, last: 20 });
     const schedule = createSchedule([{ weight: 150, needsPolicy }, { weight: 1 }], (_, jobIndex) =>

@@ -34,6 +34,6 @@ test("a job with a p99 limit runs all its 100 seeds when time allows, while othe
   expect(Math.min(one, other)).toBeGreaterThan(5);
 });
 
-test("every job gets over 20 seeds when time is too short for all the seeds of a job with a p99 limit", () => {
+test("when time is short, a scenario with a p99 limit does not starve the other scenarios of seeds", () => {
   expect(Math.min(...seedsAfter(900, "read-p99 < 5ms"))).toBeGreaterThan(20);
 });

@@ -35,7 +35,7 @@ function runs(seed: number, count: number, about: number): number[] {
   return Array.from({ length: count }, (_, index) => draw.at(String(index)).int("amount", about, 2 * about));
 }
 
-test("shiftsIn reports a doubled per-run count, with typical values before and after", () => {
+test("a per-run count that doubled since the baseline is reported with typical values before and after", () => {
   const [shift, ...others] = shiftsIn(report({ calm: runs(1, 40, 200) }), report({ calm: runs(2, 40, 100) }));
   expect(others).toEqual([]);
   expect(shift).toMatchObject({ policy: "abd", name: NAME, scenario: "calm" });
@@ -44,14 +44,14 @@ test("shiftsIn reports a doubled per-run count, with typical values before and a
   expect(shift!.now / shift!.before).toBeCloseTo(2, 0);
 });
 
-test("shiftsIn reports no change for 1,000 scenarios whose results differ only by chance", () => {
+test("no metric is reported as changed when results differ from the baseline only by chance", () => {
   const scenarios = Array.from({ length: 1000 }, (_, index) => `s${index}`);
   const drawn = (first: number) =>
     report(Object.fromEntries(scenarios.map((name, index) => [name, runs(first + index, 5, 100)])));
   expect(shiftsIn(drawn(0), drawn(5000))).toEqual([]);
 });
 
-test("shiftsIn reports a metric that rose slightly in 100 scenarios only if both reports used the same seeds", () => {
+test("a slight rise of a metric across many scenarios is reported only if both reports used the same seeds", () => {
   const scenarios = Array.from({ length: 100 }, (_, index) => `s${index}`);
   const drawn = (first: number, about: number, seed = 1) =>
     report(Object.fromEntries(scenarios.map((name, index) => [name, runs(first + index, 8, about)])), seed);
@@ -59,7 +59,7 @@ test("shiftsIn reports a metric that rose slightly in 100 scenarios only if both
   expect(shiftsIn(drawn(0, 125), drawn(5000, 100, 2))).toEqual([]);
 });
 
-test("shiftsIn reports no change in a metric if there is only one run, no shared scenario, or no baseline data", () => {
+test("no metric is reported as changed if there is only one run, no shared scenario, or no baseline data", () => {
   expect(shiftsIn(report({ calm: [900] }), report({ calm: [100] }))).toEqual([]);
   expect(shiftsIn(report({ calm: runs(1, 40, 900) }), report({ busy: runs(1, 40, 100) }))).toEqual([]);
   const before = report({ calm: runs(1, 40, 100) });
@@ -67,7 +67,7 @@ test("shiftsIn reports no change in a metric if there is only one run, no shared
   expect(shiftsIn(report({ calm: runs(1, 40, 900) }), { ...before, rows })).toEqual([]);
 });
 
-test("typicalAmount returns the lower bound of a histogram bucket", () => {
+test("a histogram bucket's typical value is its lower bound", () => {
   for (const amount of [0, 1, 7, 8, 64, 1024]) expect(typicalAmount(barOf(amount, 8))).toBe(amount);
 });
 

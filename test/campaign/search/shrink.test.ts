@@ -15,7 +15,7 @@ import { invariants, systems, toyScenario } from "./toy-harness.ts";
 
 const registry = { systems, invariants };
 
-describe("isFair (whether a shrunk plan adds no new data loss)", () => {
+describe("the check that shrinking a failing test adds no new data loss", () => {
   const crash = (machine: string, startMs: number, endMs: number) =>
     ({ kind: "crash", machine, startMs, endMs }) as const;
   const one = cachePlan({ faults: [crash("n1", 100, 300)] });
@@ -104,7 +104,7 @@ describe("shrinking stops", () => {
     throw new Error("no seed has many sets");
   }
 
-  test("after candidatesMax candidates, and reports that reason", async () => {
+  test("after the maximum number of candidate plans, and reports that reason", async () => {
     const shrinking = await shrink(await firstFailing("promising"), { registry, candidatesMax: 2 });
     expect(shrinking).toMatchObject({ kind: "shrunk", ended: "candidates", counts: { tried: 2 } });
   });

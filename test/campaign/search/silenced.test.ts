@@ -20,7 +20,7 @@ function report(scenarios: Readonly<Record<string, Features>>, policy = "abd"): 
 const featuresOf = (now: CampaignDocument, before: CampaignDocument): string[] =>
   silencedIn(now, before).map(({ feature }) => feature);
 
-test("silencedIn reports a formerly frequent feature that no longer occurs", () => {
+test("a formerly frequent coverage feature that no longer occurs is reported as lost", () => {
   const before = report({ calm: [["probe/hedged", 40]], busy: [["probe/hedged", 10]] });
   expect(silencedIn(report({ calm: [], busy: [] }), before)).toEqual([
     { policy: "abd", feature: "probe/hedged", runs: 50 },
@@ -28,11 +28,11 @@ test("silencedIn reports a formerly frequent feature that no longer occurs", () 
   expect(featuresOf(report({ calm: [], busy: [["probe/hedged", 1]] }), before)).toEqual([]);
 });
 
-test("silencedIn does not report lost coverage for a code path that the baseline reached only rarely", () => {
+test("no lost coverage is reported for a code path that the baseline reached only rarely", () => {
   expect(featuresOf(report({ calm: [] }), report({ calm: [["probe/hedged", 5]] }))).toEqual([]);
 });
 
-test("silencedIn reports no lost coverage for faults, or for scenarios and policies that only one report has", () => {
+test("no lost coverage is reported for faults, or for scenarios and policies that only one report has", () => {
   const before = report({ calm: [["probe/hedged", 90]], busy: [["fault/crash", 90]] });
   expect(featuresOf(report({ busy: [], other: [] }), before)).toEqual([]);
   expect(featuresOf(report({ calm: [] }, "paxos"), before)).toEqual([]);

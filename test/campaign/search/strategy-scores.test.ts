@@ -19,20 +19,20 @@ const reportOf = (strategy: string, times: readonly number[]): BugReport => ({
   hunts: times.map(huntOf),
 });
 
-test("a strategy's time ratio is a geometric mean, so one long search does not dominate it", () => {
+test("a search strategy's relative time is a geometric mean, so one long search does not dominate it", () => {
   const [, other] = scoreStrategies([reportOf("random", [10, 1000]), reportOf("pct", [40, 250])]);
   expect(other).toMatchObject({ strategy: "pct", hunts: 2, found: 2, seeds: 4, ms: 290 });
   expect(other?.ratio).toEqual({ mean: expect.closeTo(1), interval: null });
 });
 
-test("the interval of a strategy's ratio is two standard errors on each side, on a log scale", () => {
+test("the confidence interval of a search strategy's speed ratio is two standard errors on each side, on a log scale", () => {
   const times = Array.from({ length: 10 }, (_, range) => Math.exp(range % 2 === 0 ? 3 : -3));
   const ones = times.map(() => 1);
   const [, other] = scoreStrategies([reportOf("random", ones), reportOf("pct", times)]);
   expect(other?.ratio?.interval).toEqual([expect.closeTo(Math.exp(-2)), expect.closeTo(Math.exp(2))]);
 });
 
-test("after an interruption, scores count only the searches that all strategies completed", () => {
+test("after an interruption, search strategies are scored only on the searches that all of them completed", () => {
   const scores = scoreStrategies([reportOf("random", [10, 20]), reportOf("pct", [5])]);
   expect(scores.map(({ hunts, ms }) => [hunts, ms])).toEqual([
     [1, 10],
@@ -41,7 +41,7 @@ test("after an interruption, scores count only the searches that all strategies 
   expect(scoreStrategies([reportOf("random", [10]), reportOf("pct", [])])[1]?.ratio).toBeNull();
 });
 
-test("huntAll alternates which strategy runs first in each seed range", async () => {
+test("comparing search strategies alternates which one runs first in each seed range", async () => {
   const asked: string[] = [];
   const reports = await huntAll({
     bugs: [bug],

@@ -44,7 +44,7 @@ describe("a tally of searches for a planted bug", () => {
   });
 });
 
-describe("huntAll", () => {
+describe("searching for all planted bugs", () => {
   const scenarioOf = loadedBugScenario;
   const some = bugs.slice(0, 3);
 

@@ -40,7 +40,7 @@ test("a plan variation is valid, and keeps the cluster, network and timing setti
   }
 });
 
-test("some variations add one operation of a new client, on a key that is in use", () => {
+test("mutating a test plan sometimes adds one operation of a new client, on a key that is in use", () => {
   const longer = pairs.filter(({ plan, varied }) => varied.operations.length > plan.operations.length);
   expect(longer.length).toBeGreaterThan(4);
   for (const { plan, varied } of longer) {
@@ -61,7 +61,7 @@ test("varying a plan sometimes swaps a fault for a different one with the same t
   expect(replaced.length).toBeGreaterThan(2);
 });
 
-test("some variations combine the operations of one plan with the faults of another", () => {
+test("mutating a test plan sometimes combines its operations with the faults of another plan", () => {
   const crossed = pairs.filter(
     ({ plan, varied }) =>
       onlyIn(varied.faults, plan.faults).length > 5 && textOf(varied.operations) === textOf(plan.operations),

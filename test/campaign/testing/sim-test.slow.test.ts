@@ -100,7 +100,7 @@ describe("checkScenario", () => {
     expect(again).toContain("partition-heal with seed 1 breaks");
   });
 
-  test("keeps a saved plan that now passes, unless failingPlans is until-passed", async () => {
+  test("keeps a saved failing plan that now passes, unless told to keep plans only until they pass", async () => {
     const passing = planOf(registry, { scenario: calm, policy: "abd" }, 9);
     writeFileSync(join(folder, "mended.plan.json"), planText(passing));
     const options = { policy: "abd", seeds: 1 } as const;
@@ -112,7 +112,7 @@ describe("checkScenario", () => {
     expect(files()).toEqual([]);
   });
 
-  test("neither saves nor replays plans when failingPlans is never", async () => {
+  test("neither saves nor replays failing plans when that is turned off", async () => {
     const never = { ...broken, failingPlans: "never" } as const;
     const failure = await checkScenario(registry, folder, "partition-heal", never);
     expect(failure).toContain("breaks");
@@ -180,7 +180,7 @@ describe("expect(outcome).toSatisfyInvariants()", () => {
     }
   });
 
-  test("omits the replay command if isKept is false, and explains a failed negation", async () => {
+  test("omits the replay command from its failure message if the plan is not saved", async () => {
     const outcome = await broken();
     const { message } = toSatisfyInvariants(outcome, { isStrict: true, isKept: false });
     expect(message()).not.toContain("replay");

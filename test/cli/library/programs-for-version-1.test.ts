@@ -46,7 +46,7 @@ test("plan operations can be read and changed through their version 1 field name
   }
 });
 
-test('code that sets the old field kind to "get" on each planned operation makes them all run as reads', async () => {
+test('a test plan whose operations set the legacy field `kind` to "get" runs them all as reads', async () => {
   const plan = drawPlan("calm", { seed: 3 });
   const operations = plan.operations.map((operation) => ({ ...operation, kind: "get" as const }));
   const { history } = (await run({ ...plan, operations })).record;
@@ -89,7 +89,7 @@ test("drawPlan uses the operations that a system's workload lists", async () => 
   expect(operations[0]).toMatchObject({ f: "add", key: "k1", input: 2 });
 });
 
-test("a system object with startupMs delays its clients by twice that time", async () => {
+test("clients start after twice the startup time that a custom system reports", async () => {
   const system: System = { ...cacheSystem, startupMs: () => Promise.resolve(3000) };
   const { plan } = await run({ ...former, rules: ["await-startup"] }, { system });
   expect(plan.operations[0]?.atMs).toBeCloseTo(Number(former.operations[0]?.atMs) + 6000);

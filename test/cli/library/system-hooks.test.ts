@@ -53,7 +53,7 @@ test("a system with a custom host gets its findings and race results recorded, w
   expect(check).toHaveBeenCalledWith(expect.objectContaining({ databases: [] }));
 });
 
-test("a custom system's findPairs and searchShortfall functions are used by the race search", async () => {
+test("the race search uses a custom system's own list of requests to race", async () => {
   const pair = { before: [], requests: ["a", "a"] as [string, string], reads: [], settleMs: 0 };
   const pairs = [{ pair, setup: [], orderCount: 1 }];
   const catalog = { ...trials, pairs, scenario: "races" as const, operations: [], notes: [] };
@@ -67,7 +67,7 @@ test("a custom system's findPairs and searchShortfall functions are used by the 
   expect(planOf(registry, job, 1).cluster.machines).toEqual(["api", "clients"]);
 });
 
-test("the failure story of a hand-written system with machines shows its crashes", async () => {
+test("the failure report of a custom system lists its machines' crashes", async () => {
   const system = { ...cacheSystem, machines: { services: ["n1"], clients: "n2" } };
   const replayed = await replay({ ...drawPlan("crash-restart"), operations: [] }, { system });
   const violation = { invariant: "own", key: null, summary: "", operations: [], notes: [] };

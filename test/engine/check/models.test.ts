@@ -129,7 +129,7 @@ const cases: Readonly<Record<string, { right: readonly string[][]; wrong: readon
   },
 };
 
-test("every model has test cases in this file", () => {
+test("every data type that the history checker supports has test cases in this file", () => {
   expect(Object.keys(cases).toSorted()).toEqual(models.map(({ name }) => name).toSorted());
 });
 
@@ -256,7 +256,7 @@ test.each([
   [['transfer {"from":0,"to":1,"amount":5}', "read -> 1"], "transfers between accounts.*not judged here"],
   [['write [["w",5,1]]', 'read [["r",5,null]] -> [["r",5,1]]'], "transactions.*not judged here"],
   [['txn {"reads":[1]}'], "transactions.*other kinds of steps are not supported"],
-])("no model is guessed from %s, with the reason", (lines, reason) => {
+])("inferring a data type from the operations %s fails with the reason", (lines, reason) => {
   expect(() => guessed(lines)).toThrow(new RegExp(reason.replaceAll(/[()]/g, "\\$&")));
 });
 
@@ -264,7 +264,7 @@ test("a history that reads a list is guessed as a register if the initial value 
   expect(guessed(["write 1", "read -> [1]"], [1])).toBe("register");
 });
 
-test("an explicit model overrides the guess, but a built-in one is rejected for transactions", () => {
+test("an explicitly chosen data type overrides the inferred one, but a built-in type is rejected for transactions", () => {
   const guess = createModelGuess();
   for (const operation of sequence("write 1", "read -> [1]")) guess.note(operation);
   expect(guess.choose({ model: modelByName("register") }).name).toBe("register");
@@ -274,7 +274,7 @@ test("an explicit model overrides the guess, but a built-in one is rejected for 
   expect(guess.choose({ model: own })).toBe(own);
 });
 
-test("twelve concurrent appends are decided within the step budget, using the value that was read", () => {
+test("the linearizability check of twelve concurrent appends reaches a verdict within its step limit", () => {
   const calls = Array.from({ length: 12 }, (_, index) => ({ f: "append", input: `${index} `, output: null }));
   const places = { line: 1, key: "x", result: "ok" } as const;
   const appended = calls.map((call, index) => ({

@@ -77,7 +77,7 @@ describe("the no-needless-waits invariant", () => {
   });
 });
 
-describe("the limit on messages after a run has settled", () => {
+describe("the limit on messages once the cluster has recovered", () => {
   const reads = ["c1 get a 20..22", "c2 get a 30..32 on=n2", "c3 get a 40..42 on=n3", "c1 get a 50..52"];
   const owners = () => ["n1", "n2", "n3"];
   const found = (requests: number, lines = reads) =>

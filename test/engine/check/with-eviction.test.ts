@@ -66,7 +66,7 @@ test("a failed final read is excused only if a full replica keeps it from comple
   expect(mayFail(halfMade, "n2", "c2 get - 5001..9000! error=unavailable")).toBe(false);
 });
 
-test("an evicted value must not return after a miss", () => {
+test("reading an evicted value again after a miss is a violation", () => {
   const hit = "c2 get a 5001..5002";
   expect(broken(EVICTING, "c1 set a 0..1", "c2 get - 2..3", hit)).toEqual(["linearizable"]);
   expect(broken(EVICTING, "c1 set a 0..4", "c2 get - 2..3", hit)).toEqual([]);

@@ -93,7 +93,7 @@ test.runIf(process.getuid?.() === 0)(
   },
 );
 
-test("fileWith rewrites a corrupted cached file at the same path", () => {
+test("the disk cache rewrites a corrupted file at the same path", () => {
   emptyCache();
   const path = defined(fileWith(["library"], Buffer.from("code")));
   writeFileSync(path, "coda");

@@ -113,7 +113,7 @@ describe("the kernel", () => {
   });
 });
 
-describe("causes (the identities that random choices are keyed by)", () => {
+describe("the identities that key the simulator's random choices", () => {
   test("number their random choices 0, 1, 2 separately for each call site", () => {
     const operation = operationCause("c1#1");
     const places = [1, 1, 2, 1, 2, 3, 1];

@@ -51,7 +51,7 @@ function toleranceOf(probability: number): number {
   return 4 * Math.sqrt((probability * (1 - probability)) / SEEDS);
 }
 
-test("the PCT scheduler finds a depth-1 bug with probability 1/n", () => {
+test("the priority-based (PCT) scheduler makes one of n links the fastest with probability 1/n", () => {
   const n = chains.length;
   const share = shareOf(1, (world) => {
     const delay = delayOf(world, a);
@@ -60,7 +60,7 @@ test("the PCT scheduler finds a depth-1 bug with probability 1/n", () => {
   expect(Math.abs(share - 1 / n)).toBeLessThan(toleranceOf(1 / n));
 });
 
-test("the PCT scheduler finds a depth-2 bug at the guaranteed rate with depth 2, never with depth 1", () => {
+test("the priority-based (PCT) scheduler finds a bug that needs a priority change at depth 2, but never at depth 1", () => {
   const [n, w, horizon] = [chains.length, 250, 1000];
   const guarantee = (1 / n) * (w / (horizon * n));
   // One link is ahead of all others, until it falls behind another one within a stretch of w.
@@ -76,7 +76,7 @@ test("the PCT scheduler finds a depth-2 bug at the guaranteed rate with depth 2,
   expect(shareOf(1, shows)).toBe(0);
 });
 
-test("at PCT depth 1, a link's delay is constant over time and unaffected by adding another link", () => {
+test("with the priority-based scheduler at depth 1, a link's delay does not change over time or when a link is added", () => {
   const world = worldOf(7, 1);
   const before = chains.map((chain) => delayOf(world, chain));
   world.nowUs = 999;

@@ -35,7 +35,7 @@ const fault: fc.Arbitrary<Fault> = fc
   .map(([window, name, rest]) => ({ ...window, machine: name, ...rest }));
 
 testProperty([fc.array(fault, { maxLength: 6 })], { seed: 20260303, numRuns: amount(50, 200) })(
-  "clockBandMs predicts how far apart the machines' clocks actually get under a plan's clock faults",
+  "the predicted spread of the machines' clocks matches the actual spread under clock faults",
   async (faults) => {
     const registry = worldHarness(MACHINES);
     for (const each of faults) injure(registry, each.kind, { ...each });

@@ -181,7 +181,7 @@ test.each([
   ["no seed", { grace: "3s" }, 2],
   ["every seed", { grace: "9s" }, 2],
 ])(
-  "the warning about a too slow rolling restart is right that it is dropped from %s: %j, with %i allowed data losses",
+  "a slow rolling restart is left out of %s, as its warning says (settings %j, allowed data losses: %i)",
   (seeds, own, forgetting) => {
     const fields = {
       cluster: { machines: 5, replication: 5, durability: "journal" },

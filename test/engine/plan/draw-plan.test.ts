@@ -385,7 +385,7 @@ test.each([
   { share: "0.15%", min: 0.0015, max: 0.0015 },
   { share: "99.99%", min: 0.9999, max: 0.9999 },
   { share: "0%..0.04%", min: Number.MIN_VALUE, max: 0.0004 },
-])("a fault's share of $share is not rounded to thousandths", ({ share, min, max }) => {
+])("a message loss rate of $share is not rounded to thousandths", ({ share, min, max }) => {
   const [fault] = draw(scenario({ faults: [{ kind: "loss", count: 1, share }] })).faults;
   if (fault?.kind !== "loss") throw new Error("expected a loss");
   expect(fault.share).toBeGreaterThanOrEqual(min);

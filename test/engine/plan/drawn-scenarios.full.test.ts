@@ -26,7 +26,7 @@ function pathsIn(value: unknown, path: string): string[] {
 const paths = new Set(drawn.flatMap((scenario) => pathsIn(scenario, "")));
 const missing = (wanted: readonly string[]): string[] => wanted.filter((path) => !paths.has(path));
 
-test("a seed always gives the same scenario, and its file loads", () => {
+test("a seed always generates the same scenario, which loads when saved as YAML", () => {
   expect(drawScenario(7)).toEqual(drawn[6]);
   for (const scenario of drawn.slice(0, 30)) {
     const text = stringify(scenario, { aliasDuplicateObjects: false });

@@ -106,7 +106,7 @@ describe("membership changes in a scenario", () => {
     ]);
   });
 
-  test("with givesUp are abandoned after the given time, unless that could leave too few members", async () => {
+  test("with a give-up time are abandoned after that time, unless that could leave too few members", async () => {
     const givesUp = "givesUp: { after: 1ms..1500us }";
     const plan = planOf(`changes:\n  - { drain: [n2], at: 2s, ${givesUp} }\n  - { add: [s1], ${givesUp} }\n`);
     expect(plan.changes?.map(({ givesUpMs }) => givesUpMs)).toEqual([1, 1]);

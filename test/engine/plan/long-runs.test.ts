@@ -120,7 +120,7 @@ test("shrinking turns lazily generated traffic into a shorter list, and reports 
   expect(planSize(result.original).operations).toBe(listed.operations.length);
 });
 
-test("a long scenario with expect bounds is checked in full, and only sampled if it sets measure: true", () => {
+test("a long scenario is checked on all keys, and on a sample only if it is marked as a measurement", () => {
   const fields = { workload: { clients: 20, operations: 1000, keys: 1001 }, expect: ["availability >= 99%"] };
   const [bounded, measured] = [scenarioWith(fields), scenarioWith({ ...fields, measure: true })];
   expect([sampledChecksOf(bounded), shortenedForRerun(bounded)]).toEqual([[], null]);
@@ -128,7 +128,7 @@ test("a long scenario with expect bounds is checked in full, and only sampled if
   expect(shortenedForRerun(measured)?.workload.operations).toBe(50);
 });
 
-test("monitors: all stops a long, high-rate run from using only basic checks on a sample of keys", () => {
+test("enabling all runtime checks stops a long, high-rate run from checking only a sample of keys", () => {
   const fields = { cluster: { machines: 3 }, workload: { rate: "10k/s", keys: 1001 } };
   expect(planWith("abd", fields)).toMatchObject({ monitors: "basic", keySample: { of: 1001 } });
   const { monitors, keySample } = planWith("abd", { ...fields, monitors: "all" });

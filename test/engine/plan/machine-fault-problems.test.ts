@@ -96,7 +96,7 @@ describe("validating machine faults in a scenario", () => {
     expect(ofScenario("budget: { clockSkew: -5ms }\n")[0]).toContain("expected a duration with its unit");
   });
 
-  test("rejects every fault that loses data if budget.forgetting is 0", () => {
+  test("rejects every fault that loses data if the scenario allows no data loss", () => {
     for (const kind of ["crash-at", "crash-loop", "rolling-restart"]) {
       const text = `budget: { forgetting: 0 }\n${faults(`kind: ${kind}, lasts: 9500ms`)}`;
       const problem = `faults[0].kind: ${kind} makes a machine lose its data, but budget.forgetting is 0: allow 1, or leave the fault out`;
@@ -239,7 +239,7 @@ describe("validating machine faults in a plan", () => {
     ]);
   });
 
-  test("accepts a clock offset larger than the plan's clockSkewMs", () => {
+  test("accepts a clock offset larger than the plan's declared clock skew bound", () => {
     expect(problemsOf({ ...window, kind: "clock-offset", machine: "n1", offsetMs: -5000 })).toEqual([]);
   });
 });

@@ -138,7 +138,7 @@ describe("a probability", () => {
   });
 });
 
-test("a count is a whole number up to a million", () => {
+test("a count in a scenario file is accepted only as a whole number up to a million", () => {
   expect(count.parse(3)).toBe(3);
   expect(count.parse("3")).toBe(3);
   for (const input of [3.5, -1, "three", Number.NaN, null, 1e21]) {
@@ -147,7 +147,7 @@ test("a count is a whole number up to a million", () => {
   expect(problemOf(count, 1_000_001).message).toBe("expected at most 1000000");
 });
 
-test("a factor is from 1 to 1000", () => {
+test("a slowdown factor in a scenario file is accepted only from 1 to 1000", () => {
   expect(factorRange.parse(10)).toEqual({ min: 10, max: 10 });
   for (const input of [0.5, 1001, "-2", "0x10", "", " "]) {
     expect(problemOf(factorRange, input).message).toBe("expected a factor from 1 to 1000");

@@ -45,7 +45,7 @@ test.each([0, 0.9, 1, 1.4])("groups of keys have the shares of Zipf's law with e
   }
 });
 
-describe("a sampled plan", () => {
+describe("a test plan that simulates only a sample of the traffic", () => {
   test("scales down the request count and memory limit, but not the origin database's concurrency", () => {
     const { plan, requests } = planOf();
     expect(planSchema.parse(plan)).toMatchObject({

@@ -24,16 +24,16 @@ test.each<[Partial<SubjectGuarantees>, number]>([
   [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6],
   [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6],
   [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4],
-])("a policy that declares %j has %i different simple cases", (declared, count) => {
+])("a policy that declares %j is tested with %i distinct systematic fault cases", (declared, count) => {
   const names = casesOf(declared).map(caseName);
   expect([names.length, new Set(names).size]).toEqual([count, count]);
 });
 
-test("a scenario that does not ask for simple cases has none", () => {
+test("no systematic single-fault cases are listed for a scenario that does not ask for them", () => {
   expect(listCases(loadedScenario("protocol-terms"), cacheSystem, "abd")).toEqual([]);
 });
 
-test("seed N runs the N-th case, and the list starts again after the last", () => {
+test("seed N runs the N-th systematic fault case, wrapping around after the last", () => {
   const cases = listCases(scenario, cacheSystem, "abd");
   const drawn = (seed: number) =>
     preparePlan(scenario, { seed, system: cacheSystem, policy: "abd", invariants: [] })
@@ -43,7 +43,7 @@ test("seed N runs the N-th case, and the list starts again after the last", () =
   expect([1, 7, 113, 114].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[112]], [cases[0]]]);
 });
 
-test("under a time budget, every case runs before a scenario with a far higher weight", () => {
+test("under a time budget, every systematic fault case runs before a scenario with a far higher weight", () => {
   const jobs = [
     { scenario, policy: "abd", weight: 1000 },
     { scenario, policy: "abd", weight: 1, caseCount: 5 },
@@ -57,7 +57,7 @@ test("under a time budget, every case runs before a scenario with a far higher w
   expect(order).toEqual([1, 1, 1, 1, 1, 0]);
 });
 
-test("the report counts against the whole list, and names the cases that did not run or were not set up", () => {
+test("the report says how many systematic fault cases ran, and names those that did not", () => {
   const features = ["case-begun/a", "case-begun/b", "case-lost/vote", "case/a"].map((name) => [name, 1]);
   const row = {
     policy: "abd",

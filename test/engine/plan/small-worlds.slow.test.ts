@@ -34,7 +34,7 @@ function distinct(numbers: readonly (number | undefined)[]): (number | undefined
   return [...new Set(numbers)].sort((a = 0, b = 0) => a - b);
 }
 
-test("small worlds vary page size, grace period, replication and key count by seed", () => {
+test("randomly generated small clusters vary in page size, grace period, replication and key count", () => {
   const plans = plansOf({ cluster: { machines: 6 }, workload: { clients: 4, operations: 30, keys: 3 } });
   expect(distinct(plans.map(({ thresholds }) => thresholds?.["versionsPerPull"]))).toEqual([
     1,
@@ -50,7 +50,7 @@ test("small worlds vary page size, grace period, replication and key count by se
   expect(Math.max(...graces)).toBeLessThanOrEqual(8000);
 });
 
-test("small worlds keep replication within the member count, and keep the scenario's settings", () => {
+test("randomly generated small clusters keep replication within the member count, and keep the scenario's settings", () => {
   const plans = plansOf({
     cluster: { machines: 4, replication: 2 },
     changes: [{ drain: ["n4"] }],
@@ -156,7 +156,7 @@ test("randomly generated small clusters with a write-ahead log never use relativ
   }
 });
 
-test("small worlds keep the machines that a fault names", () => {
+test("randomly generated small clusters keep the machines that a fault names", () => {
   const faults = [{ kind: "slow-link", from: "n5", to: "n4", count: 1 }];
   const plans = plansOf({ cluster: { machines: 5 }, swarm: false, faults });
   for (const { cluster } of plans) expect(cluster.machines).toHaveLength(5);
@@ -181,7 +181,7 @@ const writes: Plan["operations"] = ["a", "b", "c"].map((key, index) => {
 });
 const crash: Fault = { kind: "crash", startMs: 500, endMs: 700, machine: "n3" };
 
-test("the cache honours a plan's charactersPerPage, sending one record per catch-up page", async () => {
+test("with the smallest page size, a restarted node catches up one record per page", async () => {
   const plan = cachePlan({ operations: writes, faults: [crash] });
   const pagesOf = async (thresholds: Plan["thresholds"]): Promise<number> => {
     const { events, outcome } = await replayCache({

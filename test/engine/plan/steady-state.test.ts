@@ -28,10 +28,13 @@ test.each([
   },
 );
 
-test.each([100, 100_000])("warm keys have remaining TTLs spread evenly over a TTL of %i s", (seconds) => {
-  const { remainingMs } = warmOf({ ttl: `${seconds}s` });
-  expect(remainingMs.filter((ms) => ms < 250 * seconds).length / remainingMs.length).toBeCloseTo(0.25, 1);
-});
+test.each([100, 100_000])(
+  "the keys of a pre-warmed cache have remaining TTLs spread evenly over a TTL of %i s",
+  (seconds) => {
+    const { remainingMs } = warmOf({ ttl: `${seconds}s` });
+    expect(remainingMs.filter((ms) => ms < 250 * seconds).length / remainingMs.length).toBeCloseTo(0.25, 1);
+  },
+);
 
 test("a memory limit keeps the keys that Che's approximation predicts, in the order of their use", () => {
   // Hot keys are read 3 times as often. If half of the cold keys are stored, then 1 - 1/8 of the hot ones are.

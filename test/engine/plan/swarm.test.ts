@@ -61,7 +61,7 @@ test("a fault kind that swarm testing leaves at full intensity gives the same fa
   expect(compared).toBeGreaterThan(20);
 });
 
-test("a swarm never disables the only fault kind, and `swarm: false` enables all kinds", () => {
+test("swarm testing never disables the only fault kind, and turning it off enables all kinds", () => {
   for (const { swarm } of plans({ faults: faults.slice(0, 1) }, 50))
     expect(swarm?.["partition"]).toBeGreaterThan(0);
   for (const plan of plans({ faults, swarm: false }, 20)) {

@@ -41,7 +41,7 @@ function problemsOfPlan(changes: Partial<Plan>): string[] {
   return loaded.ok ? [] : loaded.problems.map(renderProblem);
 }
 
-describe("with ttlMode relative", () => {
+describe("with relative TTLs", () => {
   test("each machine gets its own uptime, and the rest of the plan is unchanged", () => {
     const usual = plans({ budget: { clockSkew: "1h" }, faults: [{ kind: "clock-jump" }] });
     const relative = plans({
@@ -57,7 +57,7 @@ describe("with ttlMode relative", () => {
     }
   });
 
-  test("total drift per machine stays within budget.clockDrift", () => {
+  test("generated clock drift per machine stays within the scenario's limit", () => {
     const fields = {
       cluster: RELATIVE,
       budget: { clockSkew: "1h", clockDrift: 700 },
@@ -74,7 +74,7 @@ describe("with ttlMode relative", () => {
     expect(absolute.some((plan) => "clockDriftPpm" in plan)).toBe(false);
   });
 
-  test("clocksBeyondSkew reports excess drift but ignores wall clock jumps", () => {
+  test("the clock bound check reports excess drift but ignores wall clock jumps", () => {
     const window = { startMs: 0, endMs: 1000 };
     const drift = { kind: "clock-drift" as const, machine: "n1", ppm: -30, ...window };
     const jump = { kind: "clock-jump" as const, machine: "n1", jumpMs: 1e9, isCorrected: true, ...window };

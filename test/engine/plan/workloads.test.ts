@@ -127,7 +127,7 @@ describe("clients with a think time", () => {
     expect(Math.min(...record.history.map(({ callUs }) => callUs))).toBe(2_000_000);
   });
 
-  test("are rejected together with gap, or if they cannot finish in time", () => {
+  test("are rejected if the workload also sets a fixed gap between operations, or if they cannot finish in time", () => {
     expect(messageOf("{ think: 5ms, gap: 10ms }")).toContain("and gap (fixed rounds) cannot be combined");
     expect(messageOf("{ operations: 1000, think: 1s }")).toContain(
       "lower think, or the number of operations",

@@ -19,7 +19,7 @@ test("a run of a user's system with relative TTLs records a positive tolerance f
   expect(record.expiryAllowanceUs).toBeGreaterThan(0);
 });
 
-test("with application.warm, a plan for a user's system lists every key as cached from the start", () => {
+test("with a warm cache configured, a test plan for a user's system lists every key as cached from the start", () => {
   const workload = { keys: 2, mix: { get: 1 } };
   const plan = drawPlan(
     { ...scenario, origin: {}, application: { warm: true }, workload },

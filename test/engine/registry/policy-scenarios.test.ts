@@ -27,7 +27,7 @@ test.each([
   },
 );
 
-test("protocol-crashes drops only the disk loss for a policy that needs its disks", () => {
+test('for a policy that cannot lose its disks, the scenario "protocol-crashes" omits only its disk-loss fault', () => {
   const [scenario, policy] = [shipped("protocol-crashes"), { supports: { diskLoss: false } }];
   const { faults } = scenarioForPolicy(scenario, policy);
   expect(scenario.faults.filter((fault) => !faults.includes(fault))).toMatchObject([
@@ -36,7 +36,7 @@ test("protocol-crashes drops only the disk loss for a policy that needs its disk
   expect(skipReason(scenario, policy)).toBeNull();
 });
 
-test("the 660-hour scenario over-days lengthens retryMs so that a retry timer fires only 5,000 times", () => {
+test("a scenario that lasts weeks gets a longer retry interval, to limit how often retry timers fire", () => {
   expect(scenarioForPolicy(shipped("over-days"), {}).timing).toMatchObject({ retryMs: 475_200 });
 });
 
@@ -44,10 +44,16 @@ test.each([
   ["crash-restart", true],
   ["crash-restart", false],
   ["rolling-restart", false],
-])("a policy that needs a journal runs %s with one, if supports.diskLoss is %s", (name, diskLoss) => {
-  const policy = { durability: ["journal"], supports: { diskLoss } } as const;
-  expect(skipReason(shipped(name), policy)).toBeNull();
-  const { cluster, faults } = withRequiredJournal(drawPlan(name, { policy: "abd", seed: 1 }) as Plan, policy);
-  expect(cluster.durability).toBe("journal");
-  expect(new Set(faults.map(dataLossOf))).toEqual(new Set([diskLoss ? "disk-loss" : null]));
-});
+])(
+  "a policy that requires a write-ahead log runs the scenario %s with one (tolerates disk loss: %s)",
+  (name, diskLoss) => {
+    const policy = { durability: ["journal"], supports: { diskLoss } } as const;
+    expect(skipReason(shipped(name), policy)).toBeNull();
+    const { cluster, faults } = withRequiredJournal(
+      drawPlan(name, { policy: "abd", seed: 1 }) as Plan,
+      policy,
+    );
+    expect(cluster.durability).toBe("journal");
+    expect(new Set(faults.map(dataLossOf))).toEqual(new Set([diskLoss ? "disk-loss" : null]));
+  },
+);

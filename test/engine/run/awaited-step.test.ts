@@ -54,7 +54,7 @@ test.each([1, 2, 3])(
   },
 );
 
-test("a triggered crash restarts the machine after lastsMs, and the trace links it to its trigger", async () => {
+test("a crash triggered by a message restarts the machine after the configured downtime", async () => {
   const fault = crashOf("n2", { receives: ["store"], lastsMs: 250 });
   const events = await eventsWith(fault);
   const start = events.find(({ kind }) => kind === "fault.start");
@@ -66,7 +66,7 @@ test("a triggered crash restarts the machine after lastsMs, and the trace links 
   expect(faultTimes(fault, events)).toEqual({ startUs, endUs: startUs + 250_000 });
 });
 
-test("a triggered fault stops at endMs, however late it began", async () => {
+test("a message-triggered fault stops at its planned end time, however late it began", async () => {
   const events = await eventsWith({ ...crashOf("n2", { sends: ["store-reply"], number: 3 }), endMs: 500 });
   expect(events.find(({ kind }) => kind === "fault.stop")?.timeUs).toBe(500_000);
 });

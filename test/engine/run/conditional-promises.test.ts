@@ -16,13 +16,13 @@ describe("a conditional guarantee", () => {
     expect(endedPromises(card, new Set(["storm"]))("safe")).toBeUndefined();
   });
 
-  test("is the only one waived by its condition, while unconditional and unknown guarantees still apply", () => {
+  test("waives no other guarantee when its condition occurs", () => {
     expect(endedPromises(card, new Set(["storm"]))("always")).toBeUndefined();
     expect(endedPromises(card, new Set(["storm"]))("other")).toBeUndefined();
     expect(endedPromises(undefined, new Set(["storm"]))("dry")).toBeUndefined();
   });
 
-  test("is listed by promisedUntil together with the unconditional ones", () => {
+  test("is listed together with the unconditional guarantees", () => {
     expect(new Set(promisedUntil(card))).toEqual(new Set(["always", "dry", "safe"]));
   });
 });

@@ -80,7 +80,7 @@ test("one endless message loop stays within the event budget for 20 s, but two e
   expect(await messageOf(runWith(bounce(2), endingAt(20_000)))).toContain("exceeded its event budget");
 });
 
-test("a message burst that exceeds the event limit fits it once the plan has more operations, machines or eventBudget", async () => {
+test("the limit on simulation events grows with the plan's operations, machines and configured budget", async () => {
   const burst = (changes: Partial<Plan>) => messageOf(runWith(bounce(100), { ...endingAt(70), ...changes }));
   const operations = Array.from({ length: 300 }, (_, index) => {
     return { id: `c1#${index}`, client: "c1", atMs: 0, f: "get", key: "k1" };

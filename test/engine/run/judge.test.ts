@@ -47,7 +47,7 @@ function verdictWith(excuses: RunRecord["excuses"]): readonly (string | undefine
   return judge(record, [linearizable], card).map(({ endedBy }) => endedBy);
 }
 
-describe("a violation in a run where a probe waived a guarantee", () => {
+describe("a violation in a run where the policy waived a guarantee midway", () => {
   test("still fails the run if it occurred before the waiver", () => {
     expect(verdictWith([{ probe: "storm", atUs: 40 }])).toEqual([undefined]);
   });

@@ -30,7 +30,7 @@ describe("the steady loss of a network", () => {
     expect(steadyLoss({ network: { ...usual, corrupt: 0.5 } })).toBeCloseTo(0.51, 12);
   });
 
-  test("exceeds a policy's budget only if lossMax is set and smaller", () => {
+  test("is more than a policy tolerates only if the policy declares a lower maximum loss rate", () => {
     const card = { name: "p", summary: "", promises: [] };
     expect(isBeyondLossBudget({ network: usual }, { ...card, faultBudget: { lossMax: 0.02 } })).toBe(false);
     expect(isBeyondLossBudget({ network: usual }, { ...card, faultBudget: { lossMax: 0.01 } })).toBe(true);

@@ -57,7 +57,7 @@ const failing =
     perform: async (request) => (isOut(clock.now().monoMs) ? FAILURE : node.perform(request)),
   });
 
-describe("the liveness phase with only a quorum healed", () => {
+describe("the progress check in which only a quorum of machines recovers", () => {
   test("keeps one of three machines paused, and delays later operations until that pause ends", async () => {
     const { violations, record } = await outcomeOf(
       planWith({ faults: [pause("n3")] }),
@@ -128,7 +128,7 @@ describe("a final read", () => {
     ]);
   });
 
-  describe("with the rule confirmed-recovery", () => {
+  describe("when recovery must be confirmed by a second success", () => {
     const confirming = { ...plan, rules: ["confirmed-recovery" as const] };
 
     test("a final read must succeed twice in a row if it has failed before, and otherwise once", async () => {

@@ -47,7 +47,7 @@ test.each([
   },
 );
 
-test("only the kinds of messages that the fault causes are lost", async () => {
+test("a fault case with message loss drops only the kinds of messages that its fault provokes", async () => {
   const { behaviour, record } = await runCase(
     systemWith(),
     FILE,
@@ -63,7 +63,7 @@ test("only the kinds of messages that the fault causes are lost", async () => {
   );
 });
 
-test("a case of the leader is not counted for a policy without leaders", async () => {
+test("a fault case aimed at the leader is not counted as covered under a policy without leaders", async () => {
   const name = "the leader is cut off while idle";
   const { behaviour } = await runCase(cacheSystem, "abd", name);
   expect(behaviour.features.filter((each) => each.startsWith("case"))).toEqual([`case-begun/${name}`]);
@@ -79,7 +79,7 @@ test("an edited plan cannot make a policy lose data if it does not support disk 
   expect(record.missedFaults).toHaveLength(1);
 });
 
-test("a failing case can be shrunk, and its explanation names the case", async () => {
+test("a failing systematic fault case can be shrunk, and its explanation names that case", async () => {
   const [system, name] = [systemWith("wall-clock-lease"), "a follower has its clock set back while idle"];
   const registry = { systems: [system], invariants };
   const shrunk = await shrink(planOfCase(system, FILE, name), { registry, candidatesMax: 20 });

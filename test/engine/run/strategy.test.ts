@@ -20,7 +20,7 @@ describe("a search strategy", () => {
     expect("strategy" in planWith("random")).toBe(false);
   });
 
-  test('of "portfolio" is chosen by seed, and covers every PCT depth from 0 to 4', () => {
+  test('named "portfolio" picks by seed among random scheduling and priority-based scheduling of depths 1 to 4', () => {
     const drawn = Array.from({ length: 60 }, (_, seed) => planWith("portfolio", seed).strategy?.depth ?? 0);
     expect(new Set(drawn)).toEqual(new Set([0, 1, 2, 3, 4]));
     expect(planWith("portfolio", 9)).toEqual(planWith("portfolio", 9));

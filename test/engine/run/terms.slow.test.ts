@@ -57,7 +57,7 @@ const runPlan = (plan: Plan) => run(plan, { system, invariants });
 const storiesOf = ({ faults }: Plan) => faults.filter(isTerm).map(({ story }) => story);
 
 test.each([100, 600])(
-  "a plan that isolates each leader 3 messages after its election does so deterministically, with retryMs %i",
+  "isolating each leader shortly after its election gives the same run every time, with a retry interval of %i ms",
   async (retryMs) => {
     const plan = { ...threeTerms("multi-paxos"), timing: { retryMs }, deadlineMs: 10 * retryMs };
     const { record, digest } = await runPlan(plan);
@@ -74,7 +74,7 @@ test.each([100, 600])(
   },
 );
 
-test("without a leader, a fault's report says how many messages after the start of operations it struck", async () => {
+test("under a leaderless policy, the report dates a fault by the number of messages since operations began", async () => {
   const { record } = await runPlan(threeTerms("abd"));
   expect(storiesOf(record.plan)[1]).toBe(
     "3 messages after operations began at n1, n1 was cut off; operations began at n2",
@@ -142,7 +142,7 @@ test("a stale read at a deposed leader shrinks to two leader terms, and explain 
   expect(JSON.stringify(explained?.story)).toMatch(/after (n\d) became leader, \1 was cut off/);
 });
 
-test("a planned leader term ends after two responses, and then crashes every listed node except the leader", async () => {
+test("a planned leader change crashes every listed node except the leader after the given number of responses", async () => {
   const plan = readAtDeposedLeader({ responses: 2, crashes: ["n1", "n2", "n3"], spares: ["leader"] });
   const { record, statistics } = await runPlan(plan);
   expect(record.history.filter(({ id }) => id === "write" || id === "read")).toMatchObject([
@@ -182,7 +182,7 @@ test.each<[string, (kit: PolicyKit) => Partial<PolicyNode> | void, string[]]>([
     ["Commits were never compared"],
   ],
 ])(
-  "consensusWarnings warns only if leaders or commits could not be checked: a policy that %s",
+  "a warning appears only if a policy's leaders or commits could not be checked: a policy that %s",
   async (_, extend, expected) => {
     const policy: Policy = { ...abd, create: (kit) => Object.assign(abd.create(kit), extend(kit)) };
     const { record } = await run(threeTerms("abd"), { system: createCacheSystem([policy]), invariants });

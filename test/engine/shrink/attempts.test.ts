@@ -17,35 +17,32 @@ test.each([
   { name: "keeps a smaller plan", sizes: [8, 3], reported: [5, 3] },
   { name: "drops a larger plan", sizes: [8, 6], reported: [5] },
   { name: "drops a larger plan when it runs out of attempts", sizes: [8, 6, 3], reported: [5] },
-])(
-  "shrinking again from an earlier plan, when it already has a five-operation result, $name",
-  async ({ sizes, reported }) => {
-    const progress: number[] = [];
-    const attempts = new Attempts(
-      { plan, violation, outcome, kind: "violation" },
-      {
-        registry,
-        fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
-        candidatesMax: 3,
-        runner: async () => ({ kind: "ran", found: violation, hasPassed: false }),
-        firstRunsMs: 0,
-        isOver: () => null,
-        onKept: (kept) => progress.push(kept.plan.operations.length),
-      },
-    );
-    const keepFirst = (count: number) =>
-      attempts.attempt({ ...attempts.plan, operations: attempts.plan.operations.slice(0, count) });
+])("a second shrinking attempt, compared with the best result so far, $name", async ({ sizes, reported }) => {
+  const progress: number[] = [];
+  const attempts = new Attempts(
+    { plan, violation, outcome, kind: "violation" },
+    {
+      registry,
+      fingerprint: fingerprintOf(plan.policy, violation, outcome.record.history),
+      candidatesMax: 3,
+      runner: async () => ({ kind: "ran", found: violation, hasPassed: false }),
+      firstRunsMs: 0,
+      isOver: () => null,
+      onKept: (kept) => progress.push(kept.plan.operations.length),
+    },
+  );
+  const keepFirst = (count: number) =>
+    attempts.attempt({ ...attempts.plan, operations: attempts.plan.operations.slice(0, count) });
 
-    await keepFirst(5);
-    const retry = attempts.retryFrom({ plan, violation }, async () => {
-      for (const size of sizes) await keepFirst(size);
-    });
-    await (sizes.length > 2 ? expect(retry).rejects.toThrow(AttemptsOver) : retry);
+  await keepFirst(5);
+  const retry = attempts.retryFrom({ plan, violation }, async () => {
+    for (const size of sizes) await keepFirst(size);
+  });
+  await (sizes.length > 2 ? expect(retry).rejects.toThrow(AttemptsOver) : retry);
 
-    expect(progress).toEqual(reported);
-    expect(attempts.plan.operations).toHaveLength(defined(reported.at(-1)));
-  },
-);
+  expect(progress).toEqual(reported);
+  expect(attempts.plan.operations).toHaveLength(defined(reported.at(-1)));
+});
 
 test("shrinking falls back to a larger plan if the smallest one, checked only up to its violation, throws when run in full", async () => {
   const attempts = new Attempts(

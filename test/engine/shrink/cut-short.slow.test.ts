@@ -10,7 +10,7 @@ import { loadedScenario } from "../../support/scenario-files.ts";
 const registry: Registry = { systems, invariants };
 
 test.each([true, false])(
-  "a plan whose shrinking ran out of attempts has no unused pinned random choices (checksDeterminism: %s)",
+  "a partly shrunk plan keeps no unused fixed random choices (determinism check: %s)",
   async (checksDeterminism) => {
     const drawn = planOf(registry, { scenario: loadedScenario("calm"), policy: "naive" }, 1);
     const given = withChoices(drawn, await choicesOf(drawn, registry));

@@ -28,8 +28,8 @@ const plan = planOf(registry, { scenario, policy: "abd" }, 1);
 const judged = await judgeRun(registry, plan);
 const failuresWith = (error: Error) => failuresOf(registry, plan, { outcome: null, error });
 
-describe("bounds on measures (expect)", () => {
-  test("a plan includes its policy's bounds, and its run fails on the one that is exceeded", () => {
+describe("a scenario's expected limits on metrics", () => {
+  test("are copied into the test plan, whose run fails on the one that is exceeded", () => {
     expect(plan.expect).toEqual(["availability >= 99%", "availability >= 0%"]);
     expect(judged.failures).toMatchObject([
       { kind: "bound", violation: { invariant: "availability >= 99%" }, whyExpected: null },

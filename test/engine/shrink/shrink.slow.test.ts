@@ -71,7 +71,7 @@ describe.each(FAILURES)("the shrunk failure of %s, seed %i, that breaks %s", (sc
 });
 
 test.each([[[]], [[0]], [[1, 2]], [[0, 5, 6]], [[99]], [[3, 64, 65]]])(
-  "the shrinker's keepLikely narrows 100 items down to the needed %j in logarithmically many tries",
+  "the shrinker narrows 100 items down to the needed %j in logarithmically many tries",
   async (needed: number[]) => {
     let kept = Array.from({ length: 100 }, (_, index) => index);
     let tests = 0;
@@ -103,7 +103,7 @@ describe("minimize", () => {
     );
   });
 
-  test("returns a passing list from which no single item can be removed", async () => {
+  test("returns a list that still satisfies the predicate, and from which no single item can be removed", async () => {
     const subset = fc.uniqueArray(fc.nat(9), { minLength: 1, maxLength: 4 });
     await fc.assert(
       fc.asyncProperty(fc.array(subset, { minLength: 1, maxLength: 4 }), async (alternatives) => {

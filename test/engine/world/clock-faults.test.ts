@@ -56,7 +56,7 @@ describe("a clock offset", () => {
 describe("a clock jump", () => {
   const jump = { startMs: 100, endMs: 300, machine: "n1", jumpMs: 1000 };
 
-  test("is undone at the fault's end only if isCorrected is set", async () => {
+  test("is undone when the fault ends only if the fault is marked as corrected", async () => {
     const corrected = worldHarness(MACHINES);
     injure(corrected, "clock-jump", { ...jump, isCorrected: true });
     expect(await shown(corrected, "n1", [200, 400])).toEqual([

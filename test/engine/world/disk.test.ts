@@ -188,7 +188,7 @@ describe("a crash", () => {
     );
   });
 
-  test("empties the disk unless keepsDisk is set", async () => {
+  test("empties the disk unless the fault is set to keep it", async () => {
     expect([...(await leftAfter({}))]).toEqual([""]);
   });
 
@@ -196,7 +196,7 @@ describe("a crash", () => {
     { kind: "crash-at", own: { machine: "n1", afterEvents: 1 } },
     { kind: "crash-loop", own: { machine: "n1", downMs: 3, upMs: 2 } },
     { kind: "rolling-restart", own: { machines: MACHINES, downMs: 2 } },
-  ])("of kind $kind keeps or empties the disk according to keepsDisk", async ({ kind, own }) => {
+  ])("of kind $kind empties the disk unless the fault is set to keep it", async ({ kind, own }) => {
     for (const keepsDisk of [true, undefined]) {
       const registry = worldHarness(MACHINES);
       const { append, sync } = user(registry);

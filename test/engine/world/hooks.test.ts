@@ -16,7 +16,7 @@ function board(detours: Record<string, number>, untilUs = 1_000_000) {
 
 const life = { id: "n1", isAlive: true, crash() {} };
 
-test("hooks.maybe(name) is true with the probability that the plan gives that name, and never for an unlisted name", () => {
+test("an optional slow code path is taken with the probability that the test plan gives it, and never if it is unlisted", () => {
   const hooks = board({ often: 0.25, always: 1, never: 0 }).hooksOf(life);
   const taken = (detour: string) =>
     Array.from({ length: 4000 }, () => hooks.maybe(detour)).filter(Boolean).length;
@@ -28,7 +28,7 @@ test("hooks.maybe(name) is true with the probability that the plan gives that na
   expect(taken("__proto__")).toBe(0);
 });
 
-test("hooks.maybe injects nothing once the fault phase is over or its node has crashed", () => {
+test("no optional slow code path is taken once the fault phase is over or the node has crashed", () => {
   expect(board({ always: 1 }, 0).hooksOf(life).maybe("always")).toBe(false);
   const hooks = board({ always: 1 });
   const dead = hooks.hooksOf({ ...life, isAlive: false });

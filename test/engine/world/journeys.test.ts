@@ -26,7 +26,7 @@ describe("per-message latency settings", () => {
     expect(registry.arrivals.map(({ atUs }) => atUs)).toEqual([6000]);
   });
 
-  test("delay a message by an extra awayMs if its receiver is not the nearest machine", async () => {
+  test("add the configured extra delay to a message whose receiver is not the nearest machine", async () => {
     const registry = worldHarness(["n1", "n2", "n3"], {
       ...base,
       near: { machines: ["n2", "n3"], awayMs: 75 },

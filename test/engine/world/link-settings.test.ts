@@ -28,7 +28,7 @@ describe("the settings of a link", () => {
     });
   });
 
-  test("between zones are overridden by crossZone, field by field", () => {
+  test("between zones are overridden by the cross-zone settings, field by field", () => {
     const options = { ...base, crossZone: { latency: constant(40) } };
     expect(of(options, "n1", "n2")).toEqual([1, 0.01]);
     expect(of(options, "n1", "n3")).toEqual([40, 0.01]);

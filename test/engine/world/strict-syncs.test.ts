@@ -23,7 +23,7 @@ test("a file's sync covers its creation, and only its folder's sync covers a ren
   expect(await namesAfter("/a")).toEqual(["state", "unsynced"]);
 });
 
-test("without strict syncs, any sync makes all creations and renames durable", async () => {
+test("in the simulated disk's lenient mode, any fsync makes all file creations and renames durable", async () => {
   expect(await namesAfter("/a/state", false)).toEqual(["state", "unsynced"]);
 });
 
@@ -41,7 +41,7 @@ test.each([
   ["ab", "ab\0\0e"],
   ["abcd", "abcde"],
 ])(
-  'a failed sync loses "abcd" for good: rewriting %j, appending "e" and syncing leaves %j on disk',
+  "data lost by a failed sync is not saved by a later sync unless rewritten: rewriting %j leaves %j on disk",
   (again, saved) => {
     const tree = new FileTree(() => 0);
     const file = new StoredFile(tree.attributes(0o644, 0));

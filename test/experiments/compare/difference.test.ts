@@ -30,7 +30,7 @@ function ending(history: readonly Operation[], broken: readonly string[] = [], s
   return { elapsedMs: 1, error: null, outcome, fingerprint: { digest: "d", seen, results } } as never;
 }
 
-test("equal runs have no difference", () => {
+test("comparing two identical runs reports no difference", () => {
   expect(differenceBetween(ending([read]), ending([read]))).toBeNull();
 });
 
@@ -92,7 +92,7 @@ test("errors that differ only in stack trace paths count as the same response", 
   expect(difference?.kind).toBe("inside");
 });
 
-test("planWith points a plan at the build to compare: a folder as a cache release, or a file as a system or policy", () => {
+test("a test plan is pointed at the build to compare, given as a release folder or as a system or policy file", () => {
   const plan = { system: "cache", policy: "abd", cluster: { machines: ["n1"] } } as unknown as Plan;
   const folder = { path: "../before", content: "0123456789abcdef" };
   expect(planWith(plan, folder)).toEqual({

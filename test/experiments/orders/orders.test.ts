@@ -161,7 +161,7 @@ describe("the interleavings of two one-message calls on different machines", () 
     expect(orders).toContainEqual([1, 3, 0, 2]);
   });
 
-  test("number three in an exact search, including one in which the calls overlap", async () => {
+  test("number three in an exhaustive search, including one in which the calls overlap", async () => {
     expect((await search(toy, { isExact: true })).end?.orders).toBe(3);
   });
 
@@ -170,7 +170,7 @@ describe("the interleavings of two one-message calls on different machines", () 
   });
 });
 
-test("SeenStates treats a state as already explored only if an earlier visit's bits include the new ones, also after it grows", () => {
+test("the table of explored states skips a state only if one earlier visit's bit mask covers the new one", () => {
   const seen = new SeenStates();
   const all = Array.from({ length: 5000 }, (_, index) => [Math.imul(index, 0x9e3779b1), index] as const);
   const added = (bits: number): number => all.filter(([high, low]) => seen.add(high, low, bits)).length;

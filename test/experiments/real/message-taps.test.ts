@@ -18,7 +18,7 @@ function connectionBytes(): Uint8Array {
   return Buffer.concat(pieces);
 }
 
-describe("message taps for faults that wait for a message", () => {
+describe("the message observers of faults that wait for a message", () => {
   const crash = { kind: "crash", startMs: 1, endMs: 9, machine: "n2" } as const;
   const plan = cachePlan({
     faults: [{ ...crash, when: { machine: "n1", sends: ["ping"], number: 1, lastsMs: 1 } }],
@@ -40,7 +40,7 @@ describe("message taps for faults that wait for a message", () => {
   });
 });
 
-test("follow passes on a real process's log notes and coverage marks, and does not throw at a crash point", () => {
+test("log entries and coverage marks from a real process are forwarded to the simulator, and its crash points do not throw", () => {
   const seen: string[] = [];
   const env = {
     journal: ({ type }) => seen.push(type),

@@ -44,7 +44,7 @@ bounds: [origin-load < 1/s]`);
   expect(limitsOf(report).join()).toContain("the miss ratio still falls");
 });
 
-test("waitForOthers reduces concurrent loads of a key from three nodes to one", async () => {
+test("making nodes wait for each other's loads reduces concurrent loads of a key from three to one", async () => {
   const { values } = await study(`
 scenario:
   cluster: { machines: 3 }

@@ -35,11 +35,16 @@ test.each(names)("the committed Markdown and CSV of %s match its JSON report", (
   expect(studyCsv(report)).toBe(committed("csv"));
 });
 
-test.each(names)("%s calls its recommendation provisional unless fresh seeds confirmed it", (name) => {
-  const { search } = JSON.parse(readFileSync(`${root}reports/examples/${name}.json`, "utf8")) as StudyReport;
-  const isProvisional = search !== null && search.cheapest !== null && search.isConfirmed !== true;
-  expect(/provisional/i.test(readFileSync(`${root}studies/${name}.md`, "utf8"))).toBe(isProvisional);
-});
+test.each(names)(
+  "the policy comparison %s calls its recommendation provisional unless fresh seeds confirmed it",
+  (name) => {
+    const { search } = JSON.parse(
+      readFileSync(`${root}reports/examples/${name}.json`, "utf8"),
+    ) as StudyReport;
+    const isProvisional = search !== null && search.cheapest !== null && search.isConfirmed !== true;
+    expect(/provisional/i.test(readFileSync(`${root}studies/${name}.md`, "utf8"))).toBe(isProvisional);
+  },
+);
 
 /** A figure with a unit or with decimals, as reports print it. */
 const FIGURE = /(?<![\w.])(?:\d[\d.]*(?:ms|%)|\d+\.\d+(?![\w.%]))/g;

@@ -39,7 +39,7 @@ const FAR = {
   workload: { deadline: "2s" },
 };
 
-test("the server's file and the library's options have the winner's policy, timing and thresholds", async () => {
+test("the generated server config and library options have the recommended policy, timing and thresholds", async () => {
   const deployment = deploymentOf("multi-paxos(reads=lease)", FAR);
   expect(deployment.caveats).toEqual([]);
   expect(deployment.serverConfig).toBe(`# Also set members, secret and zone.
@@ -86,18 +86,21 @@ test.each([
   [{ cache: { ttlJitter: 0.2 } }, "The server lacks ttlJitter, so use the library."],
   [{ cache: { limits: { bytesMax: 1e9 } } }, "The server lacks bytesMax, so use the library."],
   [{ cache: { eviction: "lru" } }, "The server lacks eviction, so use the library."],
-])("the settings %j get a caveat", (scenario, caveat) => {
-  expect(deploymentOf("paxos", scenario).caveats).toEqual([caveat]);
-});
+])(
+  "the recommended server config warns that the settings %j cannot be used on a real server",
+  (scenario, caveat) => {
+    expect(deploymentOf("paxos", scenario).caveats).toEqual([caveat]);
+  },
+);
 
-test("a policy that no cluster of servers can run gets no file", () => {
+test("no server config file is generated for a policy that the server cannot run as a cluster", () => {
   expect(deploymentOf("naive", {})).toMatchObject({
     serverConfig: null,
     caveats: ["The server lacks cluster support for naive, so use the library."],
   });
 });
 
-test("conditions share a configuration unless the winner's settings differ between them", () => {
+test("the recommended server config is shared between test conditions unless they need different settings", () => {
   const clusters = { three: { machines: 3 }, five: { machines: 5, replication: 5 } };
   const deployments = deploymentsOf("abd", { clusters, networks: { calm: {}, lossy: { loss: "1%" } } });
   expect(deployments.map((each) => [each.conditions, optionsOf(each).replication])).toEqual([

@@ -86,7 +86,7 @@ describe("tolerated failures", () => {
     },
   );
 
-  test("one replica gives up what three tolerate, and misses a bound on it", async () => {
+  test("a requirement to survive one node failure is missed with one replica and met with three", async () => {
     const settings = { one: { replication: 1 }, three: { replication: 3 } };
     const report = await reportOf({ settings, bounds: ["write-node-tolerance >= 1"] });
     expect(verdictsOf(report)).toEqual(["missed", "met"]);
@@ -117,7 +117,7 @@ describe("a year with nodes that are down 1% of the time", () => {
     expect(verdictsOf(report)).toEqual(["missed", "missed"]);
   });
 
-  test("includes the overlap of crashes that have a frequency", async () => {
+  test("includes the chance of overlapping crashes in the yearly availability", async () => {
     const faults = { none: [], crash: [crash("n1", 2, 3)] };
     const phases = { safety: "6s", settle: "2s" };
     const { rows } = await reportOf({ faults, frequencies: { crash: "108/hour" } }, { phases });
@@ -145,11 +145,14 @@ describe("capacity", () => {
     [3000, 100, "met"],
     [8000, 100, "undecided"],
     [40_000, 30, "missed"],
-  ])("at %i requests a second for %i ms, a latency bound of paxos is %s", async (rate, ms, verdict) => {
-    expect(verdictsOf(await reportOf(fields, at(rate, ms)))).toEqual([verdict]);
-  });
+  ])(
+    "at %i requests a second for %i ms, a latency requirement for paxos is reported as %s",
+    async (rate, ms, verdict) => {
+      expect(verdictsOf(await reportOf(fields, at(rate, ms)))).toEqual([verdict]);
+    },
+  );
 
-  test("a bound that a slower computer would miss near saturation is undecided", async () => {
+  test("a latency requirement near saturation is undecided if a slower computer would miss it", async () => {
     // A read costs 71 µs, and one arrives every 83 µs. With costs that are 56% higher, the queue grows.
     const workload = { clients: 3, rate: 12_000, arrivals: "even", keys: 20, mix: { get: 1 }, begins: "1s" };
     const scenario = { cluster: { machines: 1 }, workload, phases: { safety: "1020ms", settle: "2ms" } };
@@ -157,7 +160,7 @@ describe("capacity", () => {
     expect(verdictsOf(await reportOf({ bounds }, scenario))).toEqual(["met", "undecided", "missed"]);
   });
 
-  test("each row says where its CPU costs come from", async () => {
+  test("each row of the report says whether its CPU costs are shipped, borrowed, assumed or absent", async () => {
     const settings = { usual: {}, off: { cpu: "none" }, own: { cpu: { operation: "1ms" } } };
     const { rows } = await reportOf({ policies: ["abd", "async-primary"], settings });
     const costs = rows.map(({ capacity }) => defined(capacity).costs);
@@ -180,7 +183,7 @@ describe("the measure used as cost", () => {
     expect(search).toMatchObject({ cost, cheapest: expect.stringContaining("abd") });
   });
 
-  test("withholds no winner by default if no operation succeeds", async () => {
+  test("is null if no operation succeeds, and a cheapest policy is still named", async () => {
     const scenario = { cpu: { operation: "50ms" }, workload: { ...SMALL.workload, deadline: "1ms" } };
     const { search } = await reportOf({ bounds }, scenario);
     expect(search).toMatchObject({ candidates: [{ cost: null }], cheapest: "abd" });

@@ -19,7 +19,7 @@ test.each([0.001, 0.02, 0.1, 1])(
   },
 );
 
-test("bisection claims no limit outside the range, and stops at a run without a verdict", async () => {
+test("bisecting the request rate reports no limit outside the range, and stops at a run without a verdict", async () => {
   expect(await bisectRate(RANGE, async () => true)).toEqual({ passed: 1000, failed: null });
   expect(await bisectRate(RANGE, async () => false)).toEqual({ passed: null, failed: 10 });
   expect(await bisectRate(RANGE, async (rate) => rate <= 100 || { problem: "hung" })).toEqual({
@@ -35,8 +35,11 @@ test.each([
   ["{ from: 1/s, to: 3/s }", "{ keys: 3 }", "add a rate"],
   ["{ from: 1/s, to: 900k/s }", "{ rate: 5/s }", "safeLoad.to"],
   ["{ from: 1/s, to: 3/s, under: [calm] }", "{ rate: 5/s }", "calm"],
-])("safeLoad %s with the workload %s is rejected", (safeLoad, workload, message) => {
-  const text = `{ name: s, story: Why., policies: [abd], scenario: { workload: ${workload} }, safeLoad: ${safeLoad} }`;
-  const loaded = loadStudy(text, "s.yaml", knownNames);
-  expect(loaded.ok ? "" : loaded.problems.map(renderProblem).join("\n")).toContain(message);
-});
+])(
+  "a search for the highest safe request rate in %s with the workload %s is rejected",
+  (safeLoad, workload, message) => {
+    const text = `{ name: s, story: Why., policies: [abd], scenario: { workload: ${workload} }, safeLoad: ${safeLoad} }`;
+    const loaded = loadStudy(text, "s.yaml", knownNames);
+    expect(loaded.ok ? "" : loaded.problems.map(renderProblem).join("\n")).toContain(message);
+  },
+);

@@ -91,7 +91,7 @@ describe("confidence intervals over seeds", () => {
     });
   });
 
-  test("lower the availability estimate as if further runs could be as bad as the worst one seen", () => {
+  test("lower the availability's lower limit as if further runs could be as bad as the worst one seen", () => {
     const figures = Array.from({ length: 10 }, (_, run): Figure => ({
       kind: "ratio",
       part: run === 0 ? 40 : 50,

@@ -40,7 +40,7 @@ test("a bug in a patch with a commit message is found, and the source file is le
   expect(readFileSync(file, "utf8")).toBe(source);
 });
 
-test("a patch that only changes the health check interval is reported as altering a run, not as a found bug", async () => {
+test("a patch that only changes the health check interval is reported as changing behaviour, not as a detected bug", async () => {
   const { stdout } = await hunt(patchOf("src/base/options.ts", "healthMs: 2000", "healthMs: 500"), 30);
   expect(stdout).toMatch(
     /^mistake\.diff {2}NOT FOUND in [\d.]+ s; noticed: another run after [\d.]+ s \(.+, .+, seed \d+\)\n/,

@@ -66,6 +66,9 @@ test.each<Edit>([
   ["LIMIT = 3", "LIMIT = 4"],
   ["const LIMIT", 'import "other";\nconst LIMIT'],
   ["(list)", "async (list)"],
-])("changing %s to %s cannot be toggled at run time", (...edit) => {
-  expect(replacementsOf(SOURCE, edited([edit]), "f.js")).toBeNull();
-});
+])(
+  "a source edit from %s to %s cannot be compiled into a mutation that is switched at run time",
+  (...edit) => {
+    expect(replacementsOf(SOURCE, edited([edit]), "f.js")).toBeNull();
+  },
+);

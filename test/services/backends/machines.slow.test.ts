@@ -327,7 +327,7 @@ test.each(
   expect(answer).toEqual([expect.stringContaining(message)]);
 });
 
-test("with trouble.repeated, a confirmed webhook is delivered again", async () => {
+test("a mock service that is set to repeat webhooks delivers a confirmed webhook again", async () => {
   const outputs = await outputsOf("trouble: { repeated: 1 }", [
     { f: "charge", input: "a" },
     { f: "get", input: "shop/paid" },

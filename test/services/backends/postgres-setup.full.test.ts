@@ -54,7 +54,7 @@ test("each PGlite run starts from what setup committed, and the report lists PGl
   expect(stdout.replaceAll("\n", " ")).toMatch(/Not looked for: .*races between transactions \(PGlite/);
 });
 
-test('a setup program with real: true is rejected without server: "installed"', async () => {
+test("a setup program that runs as a real process is rejected unless the database is an installed server", async () => {
   const file = fileOf("real.sim.ts", systemWith('program("./sql.mjs", { real: true })'));
   await expect(load(file)).rejects.toThrow('real: true, need server: "installed"');
 });

@@ -160,7 +160,7 @@ test("switching PGlite between sessions with equal settings costs one extra stat
   expect(outputs.slice(8)).toEqual(["Asia/Tokyo", "Europe/Rome"]);
 });
 
-test("a setting that a function changes stays with its session", async () => {
+test("a PostgreSQL setting changed inside a function affects only the calling session", async () => {
   const outputs = await talk("default", "", [
     ["a", "select 1"],
     ["b", "create function widen() returns void language plpgsql as $$ begin set work_mem = '9MB'; end $$"],

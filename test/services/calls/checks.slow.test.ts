@@ -98,7 +98,7 @@ test.each([
   },
 );
 
-test('no-duplicate-effects: "fail" adds the invariant to the plan, unless all-or-none is also set', async () => {
+test('setting the check "no-duplicate-effects" to fail enables it, unless the check "all-or-none" is also set', async () => {
   const named = async (name: string, checks: object) =>
     (await prepare(systemOf(name, "", checks), "tick", 1))[0].invariants;
   expect(await named("old", { "no-duplicate-effects": "fail" })).toContain("no-duplicate-effects");

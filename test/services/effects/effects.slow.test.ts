@@ -147,6 +147,6 @@ test.each(
   expect(await recorded(name, crashed)).toBe("1 first,1 second");
 });
 
-test("effectsOf throws and names recordsEffects if that setting is off", async () => {
+test("asking for a run's data changes throws and names the setting to enable if they were not recorded", async () => {
   await expect(recorded("files", "api", false)).rejects.toThrow("add recordsEffects: true");
 });

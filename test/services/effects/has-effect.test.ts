@@ -31,7 +31,7 @@ test.each([
   ["POST /cards", "UPDATE cards SET name = ?", "UPDATE 0", false],
   ["POST /cards", LAST_SEEN, "UPDATE 1", false],
 ])(
-  "whether %s really changed data, given the statement %s and the result %s, is %s",
+  "%s, with the statement %s and the result %s, counts as having changed data: %s",
   (label, statement, answer, expected) => {
     expect(hasEffect(label, changesOf(statement, answer), [changesOf(LAST_SEEN)])).toBe(expected);
   },

@@ -4,7 +4,7 @@ import { KeyedRows } from "../../../sim/services/stores/keyed-rows.ts";
 const describe = (stored: string) => ({ table: "t", row: { stored }, keyFields: [] });
 const [keyOf, parentOf] = [(row: string) => row.charAt(0), (row: string) => row.charAt(1)];
 
-test("replacing some keys returns their old rows, and updates the indexes", () => {
+test("replacing some keys in a table snapshot returns their old rows, and updates the indexes", () => {
   const rows = new KeyedRows({ stored: ["a1", "a1", "A1", "b1", "c2"], describe }, keyOf);
   expect([...rows.where(parentOf, "1")]).toEqual(["a1", "A1", "b1"]);
   // A collation that ignores case also returns the key A, which nobody asked for.

@@ -157,7 +157,7 @@ test('the field firstName is learned from the message "First name is required"',
   expect(shape).toEqual({ firstName: "string" });
 });
 
-test("a field is named as the service reads it, not as its error message spells it", async () => {
+test("a required body field is learned under the name that the service reads, not as its error message spells it", async () => {
   const { shape } = await learn((body) =>
     (body as { title?: string }).title ? null : ["Title field is required"],
   );
@@ -176,7 +176,7 @@ test("schemaOf treats keys and strings that only look like its shorthand syntax 
   });
 });
 
-test("the errors of a bundled Ajv give formats, bounds and choices", async () => {
+test("a request body's formats, minimums and allowed values are learned from Ajv validation errors", async () => {
   const check = new Ajv({ formats: { amount: /^\d+\.\d\d$/ } }).compile({
     type: "object",
     required: ["price", "seats", "size"],
@@ -190,7 +190,7 @@ test("the errors of a bundled Ajv give formats, bounds and choices", async () =>
   expect(shape).toEqual({ price: "10.00", seats: 501, size: "s|m" });
 });
 
-test("the issues of a bundled Zod give bounds and choices", async () => {
+test("a request body's minimums and allowed values are learned from Zod validation errors", async () => {
   const schema = z.object({
     cents: z.int().min(500),
     data: z.object({ plan: z.enum(["monthly", "yearly"]) }),

@@ -149,7 +149,7 @@ test.each([
   ["bob@example.com", { "PUT /c/:id": { id: "GET /alle" } }],
   ["ann@example.com", {}],
 ])(
-  "init takes ids from a list only if they are another user's: signed in as ann, a list with %s gives %j",
+  "init takes ids from a listing only if they belong to another user: a listing with %s gives %j",
   async (email, expected) => {
     const { ids } = await learned({
       "GET /alle": [null, () => [{ id: "leute_0", email }]],

@@ -52,7 +52,7 @@ export const system = defineSystem({
 })
 `;
 
-test("merging adds settings through constants and spreads, and leaves all other text unchanged", () => {
+test("merging generated settings into a system file follows constants and spreads, and leaves other text unchanged", () => {
   const { text, changes } = merged(OWN);
   expect(text).toBe(WANTED);
   expect(changes.map(({ action, place }) => `${action} ${place}`)).toEqual([
@@ -63,13 +63,13 @@ test("merging adds settings through constants and spreads, and leaves all other 
   ]);
 });
 
-test("merging leaves computed settings unchanged, and reports the edit to make by hand", () => {
+test("merging generated settings into a system file leaves computed settings unchanged, and reports the edit to make by hand", () => {
   const { text, changes } = merged(fileOf('api: program("./a.js", { ...settingsOf("api") })', TABLE));
   expect(text).toContain('program("./a.js", { ...settingsOf("api") })');
   expect(changes[0]).toEqual({ action: "by-hand", place: "machines.api.env", code: "{ A: 1, B: 2 }" });
 });
 
-test("merging keeps replaced user code as a comment", () => {
+test("merging generated settings into a system file keeps the user's replaced code as a comment", () => {
   const own = fileOf('api: program("./a.js")', 'routes({ "GET /a": null }, { login: () => mine() })');
   expect(merged(own).text).toMatch(/\/\/ login: \(\) => mine\(\),\n +login: passwordLogin\(\{\}\)/);
   expect(merged(own, true).text).toMatch(

@@ -37,7 +37,7 @@ test.each([
     "typeorm migration:run -d src/main.ts",
     {},
   ],
-])("the command %s starts %s", (command, started, env) => {
+])("the start command %s is resolved to the program %s", (command, started, env) => {
   const folder = projectOf({
     ...APP,
     "run.sh": "#!/bin/sh\r\nset -e # it's strict\r\nexec pm2-runtime start build/worker.js\r\n",

@@ -91,7 +91,7 @@ test.each<[FaultEffect, string, string, number]>([
   ["stall", REQUEST, "c1@1.5 c2@4", 1.5],
   ["isolate", REQUEST, "c1@1.5 c2@4", 1.5],
 ])(
-  'the fault "%s" on the message "%s" leads to the charges %s (client@second) and a response at %d s',
+  'the fault "%s" on the message "%s" results in the payments %s (client@second), with the response at %d s',
   async (effect, target, charges, answered) => {
     const { facts = [], history } = await runWith(aimed(effect, target));
     expect(facts.map(({ value, atUs }) => `${String(value).slice(-2)}@${halfSeconds(atUs)}`).join(" ")).toBe(
@@ -131,7 +131,7 @@ test('the fault target "internal" skips messages to and from clients', async () 
   expect(targets).toEqual([REQUEST, ANSWER, REQUEST, ANSWER]);
 });
 
-test('otherChoices: "mildest" does not change a program\'s random UUIDs', async () => {
+test("a program still gets distinct random UUIDs when the simulator's other random choices are set to their mildest values", async () => {
   fileOf(
     "ids.mjs",
     `import { fact } from "cache-sim/assert";
@@ -166,7 +166,7 @@ test('a fault aimed at "any" step picks rare and frequent steps equally often, a
   expect([1e6, 2e6].map((nowUs) => waiting(beat, nowUs))).toEqual([false, true]);
 });
 
-test('with the fault target "each", 24 seeds try all 8 fault effects on each of 12 kinds of call', async () => {
+test('with the fault target "each", consecutive seeds try every fault effect on every kind of call', async () => {
   const registry = await load(policy);
   const kinds = new Map(
     "abcdefghijkl".split("").map((name) => [name, { name, timesUs: [1, 1e6], effects: EFFECTS }]),

@@ -34,7 +34,7 @@ async function run(before: readonly ServiceProgram[]) {
   };
 }
 
-test("before steps run in order at each start, share the machine's disk, and release their ports", async () => {
+test("a machine's pre-start programs run in order at each start and share its disk", async () => {
   const steps = [
     { program: "./tools/step.js", args: ["0"], env: { B: "b" } },
     { program: "./tools/step.js", args: ["0"], cwd: "./tools" },
@@ -46,7 +46,7 @@ test("before steps run in order at each start, share the machine's disk, and rel
   });
 });
 
-test("a failing before step aborts the start with its exit code", async () => {
+test("a failing pre-start program aborts the machine's start with its exit code", async () => {
   const line = 'step.js of "before" ended with code 3\n';
   expect(await run([{ program: "./tools/step.js", args: ["3"] }])).toEqual({
     printed: [line, line],

@@ -43,7 +43,7 @@ function countOf(names: readonly string[]) {
   };
 }
 
-test("a run that sends all six write routes counts the two that worked, as init does, and names the other four", () => {
+test("a run's report counts the write routes that succeeded, as init does, and names those that did not", () => {
   expect(writesOf(outcomes)).toMatchObject({ count: 6, workedCount: 2 });
   expect(countOf([...labels.keys()])).toEqual({
     count: 6,
@@ -56,6 +56,6 @@ test("a run that sends one of six write requests reports six writes, of which on
   expect(countOf(["notes-2"])).toMatchObject({ count: 6, workedCount: 1 });
 });
 
-test("a hand-written operation is counted by the requests that it sends", () => {
+test("the count of write routes includes the requests that a hand-written operation sends", () => {
   expect(countOf(["own"])).toMatchObject({ count: 7, workedCount: 1 });
 });

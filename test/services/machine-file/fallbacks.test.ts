@@ -39,6 +39,6 @@ test.each<Machine>([
   { redis: { fallback: true, data: "user" } },
   { mysql: {} },
   { mongodb: {} },
-])("%j has no fallback", (machine) => {
+])("on macOS, the database machine %j gets no fallback server", (machine) => {
   expect(fallbackOnMac(machine)).toBeUndefined();
 });

@@ -26,7 +26,7 @@ async function serviceOf(name: string, program: string) {
   return { file, registry: await files.load(file) };
 }
 
-test('a service that crashes at every start is reported early with its error, and fails no-races if that is set to "fail"', async () => {
+test("a race search on a service that crashes at every start stops early and reports the service's error", async () => {
   const { file, registry } = await serviceOf("crashing", 'throw new Error("no DATABASE_URL");');
   const [named, inputs] = await withOwnInputs(() => trialJobOf(registry, file, "races"));
   // In the five minutes that a start may take, it would end 190 times.

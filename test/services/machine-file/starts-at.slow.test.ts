@@ -21,7 +21,7 @@ fileOf(
   }).listen(80);`,
 );
 
-test("startsAt sets the date for programs, clients, mock services, files and TLS certificates", async () => {
+test("a system's configured start date applies to programs, clients, mock services, files and TLS certificates", async () => {
   const file = fileOf(
     "given.sim.ts",
     `import { defineSystem, http, program } from "cache-sim/node";
@@ -37,7 +37,7 @@ test("startsAt sets the date for programs, clients, mock services, files and TLS
   expect(["2061-05-06T08:00:00Z", "2026-01-01T08:00:00Z"].map(isTime)).toEqual([true, false]);
 });
 
-test("the clock starts at the recording's date only if the plan has the recorded-time rule", async () => {
+test("the simulated clock starts at the recording's date only if the test plan enables that", async () => {
   const entries = ["2027-03-04T23:00:00Z", "2027-03-05T01:00:00Z"].map((startedDateTime) => ({
     ...entry("POST /notes", {}, {}),
     startedDateTime,

@@ -200,7 +200,7 @@ test.each([
   [{ errors: [] }, false],
   [{ error: null }, false],
   [[], false],
-])("isErrorBody for the HTTP 200 body %j returns %s", (body, isError) => {
+])("the HTTP 200 body %j counts as an error: %s", (body, isError) => {
   expect(isErrorBody(body)).toBe(isError);
 });
 

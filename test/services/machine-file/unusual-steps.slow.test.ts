@@ -122,7 +122,7 @@ test('the fault target "busiest" is the machine that sends the most messages', (
   expect(senders.flatMap((machine, at) => (sees(beat, at * 100_000, false, machine) ? at : []))).toEqual([5]);
 });
 
-test("a plan without the file-steps rule does not treat file writes and renames as points for faults", async () => {
+test("file writes and renames are not fault injection points unless the test plan enables that", async () => {
   const { steps = [] } = await runWith({}, { rules: ["strict-syncs"] });
   expect(steps.map(({ name }) => name).join()).toBe(
     "node sends beat,node sends ask,node reaches fact asked,node sends yes,node reaches fact answered",
@@ -139,20 +139,26 @@ test.each([
   ["clockDriftPpm: 1000", 500, 1000],
   ["clockDriftPpm: 200_000", 100_000, 200_000],
   ["clockDriftPpm: 0", 0, 0],
-])("with %j, clocks drift by %d to %d ppm", async (field, least, most) => {
-  const own = systemWith(`drift-${most}`, field);
-  const registry = await load(own);
-  for (let seed = 1; seed <= 20; seed++) {
-    const { faults } = planOf(
-      registry,
-      { scenario: { ...loadedScenario("replicas-stalls"), isShipped: true }, policy: own },
-      seed,
-    );
-    const ppm = faults.reduce((sum, each) => sum + (each.kind === "clock-drift" ? Math.abs(each.ppm) : 0), 0);
-    expect(ppm).toBeGreaterThanOrEqual(least);
-    expect(ppm).toBeLessThanOrEqual(most);
-  }
-});
+])(
+  "with the system setting %j, generated clock drift is between %d and %d ppm",
+  async (field, least, most) => {
+    const own = systemWith(`drift-${most}`, field);
+    const registry = await load(own);
+    for (let seed = 1; seed <= 20; seed++) {
+      const { faults } = planOf(
+        registry,
+        { scenario: { ...loadedScenario("replicas-stalls"), isShipped: true }, policy: own },
+        seed,
+      );
+      const ppm = faults.reduce(
+        (sum, each) => sum + (each.kind === "clock-drift" ? Math.abs(each.ppm) : 0),
+        0,
+      );
+      expect(ppm).toBeGreaterThanOrEqual(least);
+      expect(ppm).toBeLessThanOrEqual(most);
+    }
+  },
+);
 
 test("a run ends right after its final reads succeed, when they are moved earlier", async () => {
   const registry = await load(policy);
@@ -180,7 +186,7 @@ test("a run that ends early has the same history as the full run, up to its fina
 });
 
 test.runIf(isFull)(
-  "run reports a failure of a shortened run only if the full run has it too, and runs some seeds in full anyway",
+  "a failure in a run that was ended early is reported only if the full-length run fails too",
   async () => {
     const scenario = fileOf(
       "early.yaml",

@@ -18,7 +18,7 @@ const requests = withInventory(
   inventoryOf([...labels.values()].map((label) => ({ label }))),
 );
 
-test("a write route that cannot be searched is still listed among the writes, and a read that no search uses as working", () => {
+test("a write route that the searches cannot test is still listed among the service's writes", () => {
   expect(requests).toMatchObject({ writes: ["POST /pay", "POST /refund"], searchable: ["POST /pay"] });
   expect(requests.worked).toContain("GET /balance");
 });
@@ -34,14 +34,14 @@ test.each([[[]], [["POST /pay"]]])(
   },
 );
 
-test("when fewer write routes can be searched than searchedWrites requires, the message names the route and the reason", () => {
+test("when fewer write routes can be tested than the configured minimum, the error names the skipped route and why", () => {
   const catalog = { requests, skipped: [{ request: "POST /refund", why: "never accepted (HTTP 409)" }] };
   expect(searchShortfallOf(catalog, 2)).toContain("but 1 can be. POST /refund: never accepted (HTTP 409).");
   expect(searchShortfallOf(catalog, 1)).toBeUndefined();
   expect(searchShortfallOf({ ...catalog, isCut: true }, 2)).toBeUndefined();
 });
 
-test("an unmet workingWrites minimum shows the service's errors and the request to edit", () => {
+test("when too few write routes succeed, the error shows the service's responses and the request to edit", () => {
   const writes = writesOf([
     { label: "POST /pay", refusal: { status: 400, text: "currency is required" } },
     { label: "POST /refund", refusal: { status: 422, text: "reason is required" } },

@@ -35,7 +35,7 @@ test.each([
   expect(withoutCounters(code)).toBe(text);
 });
 
-test("branches, functions and catch blocks are counted", () => {
+test("coverage instrumentation counts executed branches, functions and catch blocks", () => {
   const { countsOf } = counted(`function f(n) { if (n > 1) throw n }
     for (const n of [1, 2, 3]) try { f(n) } catch {}
     Promise.resolve().catch(() => {})`);

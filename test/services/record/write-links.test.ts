@@ -21,7 +21,7 @@ function linksBetween(written: string, learned: string, rejected?: string) {
   return learnedLinksOf(parseScript(written), new Map(templates));
 }
 
-test("withLinks replaces lookups and constants with learned references, keeping comments and values", () => {
+test("learned id references replace lookups and constants in a request file, which keeps its comments and values", () => {
   const text = fileWith("{{find.notes.1=?}}");
   const learned = fileWith("{{create.body.id}}", '"{{create.body.id|number}}"');
   expect(withLinks({ text, values: new Map([["move", [77, "Rent"]]]) }, linksBetween(text, learned))).toEqual(
@@ -32,7 +32,7 @@ test("withLinks replaces lookups and constants with learned references, keeping 
   );
 });
 
-test("linksBetween learns no link from a request that used a listed id only because the creating request was rejected", () => {
+test("no id reference is learned from a request that used a listed id only because the creating request was rejected", () => {
   expect(linksBetween(fileWith("{{create.body.id}}"), fileWith("{{list.body.0.id}}"), "create")).toEqual([]);
 });
 

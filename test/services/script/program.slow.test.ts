@@ -118,7 +118,7 @@ test("a script whose only call never returns fails because no call succeeded", a
   await expect(running).rejects.toThrow(/no call succeeded in any seed \(wait: no response\)/);
 });
 
-test("the register model accepts calls to one store, and rejects two stores that do not replicate", async () => {
+test("checking a script's calls as a register passes for one store, and fails for two stores that do not replicate", async () => {
   const system = { ...stores, model: "register" };
   const readAt = (reader: string) => async (sim: SystemSim) => {
     await sim.program("n-1").put("a", new Map([[1, 2]]));

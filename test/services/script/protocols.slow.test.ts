@@ -18,7 +18,7 @@ describe.each(PROTOCOLS)("$name", ({ system, script, bug }) => {
   });
 });
 
-test("a held commit reaches its peer after the writer has crashed", async () => {
+test("a commit message that a script holds back still reaches its peer after the sender has crashed", async () => {
   await simulate({ system: committers, seeds: 3 }, async (sim) => {
     const held = sim.hold("n-1", "n-2", { matching: /commit/ });
     await sim.program("n-1").put("k", 1);

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { program, simulate } from "../../../sim/cli/entries/index.ts";
 import { cache } from "../../../sim/cli/entries/node.ts";
 
-test("the script of an inline system begins as soon as cache() listens", async () => {
+test("a test script starts as soon as the simulated cache server listens", async () => {
   const machines = {
     n: program("../../fixtures/exports/store.ts", { env: { START_MS: 0 } }),
     store: cache(),

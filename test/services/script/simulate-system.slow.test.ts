@@ -224,7 +224,7 @@ describe.runIf(isFull)("simulate with recordings, cache clusters and databases",
     await expect(once(club("forgets"), script)).rejects.toThrow("created-stays-readable");
   });
 
-  test("a cluster of cache() is checked against the file's model", () =>
+  test("a simulated cache cluster from a system file keeps a value when one node crashes", () =>
     once("./examples/services/cache.sim.ts", async (sim) => {
       await sim.call("set", "v", { key: "a" });
       sim.crash("cache-1");

@@ -43,7 +43,7 @@ test("systematic fault injection finds a bug by dropping the response to an outg
   });
 });
 
-test("a mock service with `trouble: {}` is never made to fail or respond late, and those faults are listed as untried", async () => {
+test("a mock service configured without failures is never made to fail or respond late", async () => {
   const { summary, untried } = await simulate(
     { ...QUICK, system: systemWith("reliable", "{}") },
     chargesOnce,

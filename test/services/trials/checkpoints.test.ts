@@ -162,7 +162,7 @@ function rivalsIn(catalog: TrialCatalog, route: string): string[] {
   return seeds.map((seed) => defined(pairsIn(catalog)[seed - 1]));
 }
 
-test("the race search creates and pays a second order so that it can race two shipments of the same product", async () => {
+test("the race search sets up a second paid order in order to race two shipments of one product", async () => {
   const catalog = await racesOf(SHOP, ...SHOPPING);
   expect(catalog.obligations).toMatchObject([
     { request: "ship", table: "products", why: undefined },
@@ -285,7 +285,7 @@ test.each([
   ["in one write", false, undefined],
   ["and then writes it again", true, "ship writes the same row, but no state was found in which both do"],
 ])(
-  "a race of pay and ship on one order is listed as untested only if pay writes it twice (pay changes it %s)",
+  "a possible race of paying and shipping an order is listed as untested only if paying writes the order twice (it changes the order %s)",
   async (_, writesAgain, why) => {
     const pay: Routes[string] = async (handling) => {
       const [order] = await handling.read("orders");
@@ -439,7 +439,7 @@ test("the replay waits for background work that the next request needs", async (
   expect(pairsIn(catalog)).toContain("upload: publish + publish");
 });
 
-test("with a limit of 9 items, the race search places three orders of 2 and then races two more", async () => {
+test("the race search places orders until it is just under an item limit, and then races two more", async () => {
   const order: Routes[string] = async ({ read, write, body }) => {
     const sum = [body, ...(await read("orders"))].reduce(
       (total, { quantity }) => total + Number(quantity),
@@ -541,7 +541,7 @@ test("the reads that verify a race include the one for the changed row, even if 
   expect(pair.reads.join()).toContain("GET show/8/");
 });
 
-test("chooseRepeats, limited to 200 recorded writes, keeps a rare route's write beside 2,000 of a frequent route", () => {
+test("limiting the number of recorded writes to test keeps a rare route's write among thousands of a frequent route", () => {
   const frequent = Array.from(
     { length: 2000 },
     (_, at) => [`a${at}`, { first: "a", isRead: false }] as const,
@@ -564,7 +564,7 @@ test.each([
   [[], ["a", "b", "c", "b"]],
   [["c"], ["a", "b", "c", "reboot", "a", "b"]],
 ])(
-  "when the requests %j change in-memory state, moving to an earlier setup state and forward again performs %j",
+  "rewinding and replaying setup requests, where %j change in-memory state, performs the steps %j",
   async (remembered, sent) => {
     const site = scriptedSite({ a: creating("a"), b: creating("b"), c: creating("c"), [LOG_IN]: listing() });
     const runner = await TrialRunner.open(site, 0);
@@ -607,7 +607,7 @@ test("a field that is no longer treated as a reference to an earlier response is
   expect(await defined(received[0]).json()).toEqual({ seat: 7 });
 });
 
-test("login setup also sends a write that works only once, unless the search sends the recorded requests in order itself", async () => {
+test("the login step also sends a write that works only once, except when recorded requests are replayed in order", async () => {
   const [earlier, current] = [clientOf(ONCE), clientOf(ONCE)];
   await earlier.send("setup#1", LOG_IN, null);
   await current.send("setup#1", LOG_IN, { inOrder: true });

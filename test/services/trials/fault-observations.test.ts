@@ -52,7 +52,7 @@ test.each<[string, boolean, Data, { answer?: Data; headers?: typeof FORM; path?:
   ["an answer with a price", false, { z: 900 }, { answer: { y: 171 } }],
   ["a link for the client", false, { z: 900 }, { answer: { u: LINK }, told: { v: LINK } }],
 ])(
-  "whether an outgoing call with %s counts as placing an order is %s",
+  "an outgoing call with %s counts as placing an order: %s",
   (_, expected, body, { path = "/q", told = {}, ...more } = {}) => {
     const trial = seen([sent(path, body)], {
       calls: [httpCall(path, { body, ...more })],
@@ -141,7 +141,7 @@ test("a webhook delivery is recognized by its headers, its event id or its path"
   expect(eventIdIn(planned("{{post-z-1/body/id}}"), trial("/z"))).toBeUndefined();
 });
 
-test("a cookieless POST answered with 200 counts as a possible webhook, and an outgoing POST without a number is listed", () => {
+test("an incoming POST with a body, no cookie and a 200 response counts as a possible webhook", () => {
   const posted = (more = {}, status = 200) =>
     seen([], {
       calls: [httpCall("/z", { from: "clients", body: { z: "a" }, ...more })],
@@ -234,18 +234,15 @@ test.each([
   ["ch_71", true],
   ["word", false],
   ["own_5", false],
-])(
-  "whether a later call containing %s counts as using an id from an earlier response is %s",
-  (value, expected) => {
-    const calls = [
-      httpCall("/p", { body: { o: "own_5" }, answer: { value } }),
-      httpCall("/u", { body: { value } }),
-    ];
-    const trial = seen([sent("/p"), sent("/u")], { calls });
-    const [earlier, later] = new Variation(() => true).outcomeOf(trial).rows;
-    expect(refersToAnswer(defined(later), defined(earlier), trial)).toBe(expected);
-  },
-);
+])("a later call containing %s counts as using an id from an earlier response: %s", (value, expected) => {
+  const calls = [
+    httpCall("/p", { body: { o: "own_5" }, answer: { value } }),
+    httpCall("/u", { body: { value } }),
+  ];
+  const trial = seen([sent("/p"), sent("/u")], { calls });
+  const [earlier, later] = new Variation(() => true).outcomeOf(trial).rows;
+  expect(refersToAnswer(defined(later), defined(earlier), trial)).toBe(expected);
+});
 
 test.each([
   [{ [OTHER_ROUTE_HEADER]: "1" }, [], "POST /q to out"],
@@ -269,7 +266,7 @@ test.each([
   ["mails", ["id"], false],
   ["z", [], false],
 ])(
-  "whether a table counts as holding credentials when its secret is also in %s (key fields %j) is %s",
+  "a table whose secret also appears in %s (key fields %j) counts as holding credentials: %s",
   (table, keyFields, expected) => {
     const effects = [
       added("y", { id: 1, k: SECRET }),

@@ -46,7 +46,7 @@ function faultsOf(...steps: string[]): string[] {
 
 const DURABLE = "lost-request lost-answer slow kill";
 
-test("every database write gets all fault kinds, but only the first gets SIGTERM", () => {
+test("each database write of a request is tested with every fault, except SIGTERM, which only the first write gets", () => {
   expect(faultsOf("r a", "r b", "w a", "w b")).toEqual([
     "db r a #0: error lost-request",
     "db r b #0: error",
@@ -88,7 +88,7 @@ test.each([
   [["w q out", "begin", "w a", "commit", "r a worker"], false],
   [["begin", "w a", "r b worker", "commit"], false],
   [["begin", "w a", "r a worker", "commit", "r a worker"], false],
-])("whether the calls %j get a fault that delays a background worker is %s", (steps, isEarly) => {
+])("a request with the calls %j is tested with a delayed background worker: %s", (steps, isEarly) => {
   expect(faultsOf(...steps).some((point) => point.includes("slow-worker"))).toBe(isEarly);
 });
 
@@ -222,13 +222,10 @@ test.each([
   [200, "db", true],
   [202, "db", false],
   [200, "out", false],
-])(
-  "whether a write after a %i response, sent to %s, is tested with a slow commit is %s",
-  (status, to, isSlow) => {
-    const points = pointsIn(() => [write({ to })], [ROW, SENT], status, true);
-    expect(points.map((point) => point.includes("slow-commit"))).toEqual([false, isSlow]);
-  },
-);
+])("a write after a %i response, sent to %s, is tested with a slow commit: %s", (status, to, isSlow) => {
+  const points = pointsIn(() => [write({ to })], [ROW, SENT], status, true);
+  expect(points.map((point) => point.includes("slow-commit"))).toEqual([false, isSlow]);
+});
 
 test.each([
   ["list", 2],
@@ -239,7 +236,7 @@ test.each([
   );
 });
 
-test("isWrite, writesTo, isOfJournal and isSamePoint classify calls and injection points", () => {
+test("recorded calls are correctly classified as writes, as writes to a given table, or as journal file writes", () => {
   const calls = [
     made("call p()", {}),
     made("select f(1)", { reads: ["a"] }),

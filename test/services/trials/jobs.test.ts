@@ -114,7 +114,7 @@ test.each([
   [[10, 10.01, 70, 70.01], 60_000],
   [[10], null],
   [[1, 3, 7, 15], null],
-])("periodMsOf for calls at %j s within 130 s returns %s", (seconds, periodMs) => {
+])("a background job seen at the seconds %j is given a period in milliseconds of %s", (seconds, periodMs) => {
   expect(
     periodMsOf(
       seconds.map((each) => each * 1e6),

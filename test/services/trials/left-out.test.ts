@@ -32,7 +32,7 @@ const called = (table: string, body: Data): Effect => ({
   count: 1,
 });
 
-describe("logsOf", () => {
+describe("detecting log tables", () => {
   const usage = (effects: Effect[], rest: Partial<Usage> = {}): Usage => ({
     isRead: false,
     isOnlyForRaces: false,

@@ -91,7 +91,7 @@ function textOf(order: Order): string {
 
 const twice = (one: Profile, flags = {}): string[] => ordersOf(one, one, flags).map(textOf);
 
-describe("profileOf", () => {
+describe("detecting conflicts between requests", () => {
   test("lists the tables that a request reads and writes, without ids, pings or ignored tables", () => {
     const { reads, writes, calls } = profile(["ping", "r User:17", "w b", "w ignored"], { tables: ["c"] });
     expect([[...reads], [...writes], calls.length]).toEqual([["user:*"], ["b", "c"], 3]);
@@ -114,12 +114,9 @@ describe("profileOf", () => {
     [[], { tookMs: 3 }, false],
     [[], { tables: ["a"] }, false],
     [["r a"], {}, false],
-  ])(
-    "whether a request with the calls %j and the timings %j cannot be interrupted by another is %s",
-    (steps, seen, isAtomic) => {
-      expect(profile(steps, { tookMs: 2, ...seen }).isAtomic).toBe(isAtomic);
-    },
-  );
+  ])("a request with the calls %j and the timings %j counts as atomic: %s", (steps, seen, isAtomic) => {
+    expect(profile(steps, { tookMs: 2, ...seen }).isAtomic).toBe(isAtomic);
+  });
 
   test.each([
     ["r a", "r a", false],
@@ -127,9 +124,8 @@ describe("profileOf", () => {
     ["w a", "r a", true],
     ["w a", "w a", true],
     ["w a", "w b", false],
-  ])(
-    'whether a request with "%s" conflicts with one with "%s" (r = read, w = write) is %s',
-    (a, b, expected) => expect(conflict(profile([a]), profile([b]))).toBe(expected),
+  ])('a request with "%s" conflicts with one with "%s" (r = read, w = write): %s', (a, b, expected) =>
+    expect(conflict(profile([a]), profile([b]))).toBe(expected),
   );
 });
 
@@ -207,7 +203,7 @@ describe("choice of interleavings", () => {
     [["begin", "w a", "commit"], 500, []],
     [["begin", "w queue other", "commit"], 10, ["delay w queue#0", "burst"]],
   ])(
-    "a request tried alone, with the calls %j and taking %i ms, gets the extra schedules %j",
+    "a request with the calls %j that takes %i ms gets the extra interleavings %j",
     (steps, tookMs, expected) => {
       const one = profile(steps, { tookMs });
       expect(twice(one, { isTriedAlone: true }).slice(twice(one).length)).toEqual(expected);
@@ -356,7 +352,7 @@ test.each([
   [effectOn("ignored"), false],
   [{ ...effectOn("a"), isTemporary: true }, false],
 ])(
-  "whether the change %j counts as stored data, beyond what reads alone write, is %s",
+  "the change %j counts as stored data, ignoring temporary data and what reads write: %s",
   (effect, expected) => {
     expect(storesMoreThan([{ effects: [effectOn("of reads")] }], { effects: [effect] }, isIgnored)).toBe(
       expected,

@@ -100,7 +100,7 @@ async function searchHolds(variant: string) {
   return { code, text: stdout.replaceAll(/\s+/g, " ") };
 }
 
-test("the search finds an hourly job's race and stuck row, and a failed start without the database", async () => {
+test("the partial-failure search finds the planted bugs in a service's hourly job and startup", async () => {
   const { code, text } = await searchHolds("buggy");
   expect(text).toContain(
     "POST /holds/{id}/pay gets 200 while the job of api on holds runs, and a change to holds is lost.",
@@ -118,7 +118,7 @@ test("the partial-failure search finds no bug in the corrected example service t
   expect(code).toBe(0);
 });
 
-test("a cluster that keeps restarting its worker while Redis is down passes the search", async () => {
+test("the partial-failure search reports nothing for a Node.js cluster that keeps restarting its worker while Redis is down", async () => {
   const args = ["run", "partial-failures", "--system", "./forks.sim.ts", "--workers", "1"];
   const { code, stdout } = await cli([...args, "--reports", reports], { cwd });
   expect(stdout).toMatch(/\(start without redis\) +1\/1$/m);

@@ -314,7 +314,7 @@ test.each([
   expect(await rulesOf({ inTurn, race: () => session(1, shown) })).toEqual([rule]);
 });
 
-test("search mode reports a session that reappears after a logout as a stale read", async () => {
+test("the race search suspects a stale read when a session reappears after a logout", async () => {
   const session = (n: number, read: number) => ({
     effects: (n === 0 ? [] : changed({ n: 0 }, { n })).map((each) => ({ ...each, isTemporary: true })),
     reads: [answer(200, { n: read }), answer(200, { n: read })],

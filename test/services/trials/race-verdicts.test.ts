@@ -130,7 +130,7 @@ test.each<[string, Observation, Case]>([
     seen([200, 200], [label(1), invoice(1, 1)]),
     findsOrCreates,
   ],
-])('the race verdict is "%s"', (expected, race, given) => {
+])('the outcome of two concurrent requests is reported as "%s"', (expected, race, given) => {
   expect(verdictOn(race, given)).toBe(expected);
 });
 
@@ -453,22 +453,19 @@ test("races.md lists every race rule in order, with its severity", () => {
 test.each([
   ["stale-read", seen([200, 200], renaming, shows({ n: 0 })), summed],
   ["partial-effect", seen([200, 500], changed({ n: 0 }, { n: 2 })), counts],
-])(
-  "a race gets the verdict %s from sequential runs alone, without running each request by itself",
-  (rule, race, { orders }) => {
-    const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
-    expect(
-      judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
-    ).toMatchObject({ kind: rule });
-  },
-);
+])("a race is classed as %s by comparing it with sequential runs only", (rule, race, { orders }) => {
+  const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
+  expect(
+    judge(outcomeOf(race), { orders: orders.map(outcomeOf), parts: null, privateTexts: null }),
+  ).toMatchObject({ kind: rule });
+});
 
 test.each([
   ["repeats it too", numbered(1, 1), "other-state"],
   ["keeps it distinct", numbered(1, 2), "duplicate-value"],
   ["refuses one", seen([200, 429], []), "duplicate-value"],
 ])(
-  "two racing requests with the same value count as a duplicate unless running them in turn repeats it: such a run %s",
+  "two racing requests that get the same value are a duplicate only if a sequential run avoids it: that run %s",
   (_, order, kind) => {
     const outcomeOf = (each: Observation) => new Variation(() => true).outcomeOf(each);
     const controls = {

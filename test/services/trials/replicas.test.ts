@@ -107,7 +107,7 @@ test.each([
   ["create table if not exists a", null, true, false],
   ["create table a", null, false, false],
 ])(
-  'whether the first start delays "%s" (transaction %s, is a response: %s) to provoke a race is %s',
+  'at first startup, "%s" (transaction %s, is a response: %s) is delayed to provoke a race: %s',
   (kind, transaction, isAnswer, expected) => {
     const site = scriptedSite({});
     let isProlonged = false;
@@ -120,7 +120,7 @@ test.each([
   },
 );
 
-test("tryStart delays the second replica by 1 ms", async () => {
+test("the simultaneous-startup test starts the second replica 1 ms after the first", async () => {
   const site = siteOf({ calls: byBoth(INSERT) });
   const downUs: number[] = [];
   site.driver.inject = (_effect, _name, { untilUs }) => void downUs.push(untilUs - site.nowUs());

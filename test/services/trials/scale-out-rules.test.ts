@@ -32,7 +32,7 @@ test.each([
   [[200, 409, 200], [200, 200, 404], ["accepted-by-replica"]],
   [[201, 409], [200, 422], []],
 ])(
-  "write statuses %j on one instance and %j on two are reported only if a replica changes what is accepted",
+  "write statuses %j with one instance and %j with two are reported only if they accept different requests",
   (one, all, rules) => {
     expect(
       rulesOf({ writes: one.map((each) => answer(each)) }, { writes: all.map((each) => answer(each)) }),
@@ -69,7 +69,7 @@ test("a lost push message is reported even if a heartbeat arrives instead", () =
   expect(rulesOf(pushed({ id: 100_001, nonce: "a" }), pushed({ id: 100_001, nonce: "b" }))).toEqual([]);
 });
 
-describe("surplusOf (effects duplicated by a second instance)", () => {
+describe("detecting effects that a second service instance duplicates", () => {
   const counts = (effects: Effect[]) => countEffects(effects, marks, (_, field) => field === "balance");
 
   test.each([
@@ -79,7 +79,7 @@ describe("surplusOf (effects duplicated by a second instance)", () => {
     [{ bytes: 21_000_015 }, 1, 2, 0],
     [{ service: "api" }, 1, 2, 0],
   ])(
-    "reports the effect %j, seen %i times with one instance and %i with two, only if it is truly duplicated",
+    "for the effect %j, seen %i times with one instance and %i with two, reports only a true duplicate",
     (row, one, all, found) => {
       expect(surplusOf(counts([effect(row, one)]), counts([effect(row, all)]))).toHaveLength(found);
     },
@@ -90,14 +90,11 @@ describe("surplusOf (effects duplicated by a second instance)", () => {
     ["balance", 90, 0],
     ["balance", 73, 0],
     ["attempts", 80, 0],
-  ])(
-    "reports a change only if it is exactly a doubled debit: %s goes from 100 to %i instead of 90",
-    (field, value, found) => {
-      const update = (to: number) =>
-        counts([effect({ id: 100_001, [field]: 100 }, -1), effect({ id: 100_001, [field]: to })]);
-      expect(surplusOf(update(90), update(value))).toHaveLength(found);
-    },
-  );
+  ])("reports only an exactly doubled debit, given that %s ends at %i", (field, value, found) => {
+    const update = (to: number) =>
+      counts([effect({ id: 100_001, [field]: 100 }, -1), effect({ id: 100_001, [field]: to })]);
+    expect(surplusOf(update(90), update(value))).toHaveLength(found);
+  });
 });
 
 test("variablesIn lists the mutable state that given lines use, but not constants or clients", () => {

@@ -34,7 +34,7 @@ describe("the race search", () => {
     { of: "the second", isOfClock: true, expected: [] },
     { of: "the stored rows", isOfClock: false, expected: ["duplicate-value"] },
   ])(
-    "reports two requests that get the same value only if it is not time-based: one derived from $of gives $expected",
+    "reports two requests that get the same value unless it is time-based: a value derived from $of gives the findings $expected",
     async (given) => {
       const { rules } = await search("races", {
         async "POST /a"(handling) {
@@ -150,7 +150,7 @@ describe("the partial-failure search", () => {
     { call: "that it does without", isNeeded: false, critical: [], isExact: false },
     { call: "that the machine file names", isNeeded: false, critical: ["POST /x"], isExact: true },
   ])(
-    "whether an outgoing call with an amount $call is checked like a payment is $isExact",
+    "checks an outgoing call with an amount $call as strictly as a payment: $isExact",
     async ({ isNeeded, critical, isExact }) => {
       async function order({ write, post, body }: Handling): Promise<void> {
         await post("/x", { n: 5 }).catch((error: unknown) => {
@@ -186,7 +186,7 @@ describe("the partial-failure search", () => {
     [1, false, ["older-event-wins"]],
     ["2031-01-01T00:00:00.000Z", true, []],
   ])(
-    "delivers webhook events out of order from sequence %j, and with the service checking order (%s) reports %j",
+    "delivers webhooks out of order (sequence %j, service checks order: %s) and reports %j",
     async (sequence, isChecked, expected) => {
       const routes: Routes = {
         "GET /a": listing("a"),
@@ -301,7 +301,7 @@ describe("searches on unusual services", () => {
     [{ critical: ["POST /x"] }, 0],
     [{ ignore: ["POST /y"] }, 1],
   ])(
-    "with the settings %j, %i note warns that a call to an outside service was not treated as critical",
+    "with the settings %j, the search gives %i notes about external calls not treated as critical",
     async (partialFailures, count) => {
       const routes: Routes = {
         "POST /a": ({ post, write, body }) => post("/x", body).then(() => write({ a: body })),
@@ -329,7 +329,7 @@ describe("searches on unusual services", () => {
     expect([...new Set(faults.pairs.map(({ pair }) => pair.requests[0]))]).toEqual(["POST /a-1"]);
   });
 
-  test("a route reserved for the race search is listed as skipped only in the partial-failure search's notes", async () => {
+  test("the partial-failure search notes that it skipped a route marked as only for race testing", async () => {
     const routes: Routes = {
       "POST /a": adding,
       "POST /b": ({ read, write }) => read("b").then(() => write({ b: {} })),

@@ -49,7 +49,7 @@ test("Snapshot reports each change once, and describes a removed row by its old 
   ]);
 });
 
-test("undoSteps lists a row twice if two identical rows were added or removed", () => {
+test("the steps that undo database changes list a row twice if two identical rows were added or removed", () => {
   const snapshot = new Snapshot();
   snapshot.places.set("p", rows("t", "a", "a"));
   snapshot.update("p", rows("t", "b", "b"));
@@ -89,7 +89,7 @@ test.each([
   ["settings", "settings"],
 ])("patternOf generalizes the key %s to %s", (name, pattern) => expect(patternOf(name)).toBe(pattern));
 
-test("createRanges gives each sequence a distinct range above its last id, or null if it does not fit", () => {
+test("each database sequence gets a distinct id range above its last id, or null if none fits", () => {
   const claim = createRanges();
   const sequences = [
     [0, Infinity],

@@ -56,7 +56,7 @@ describe("probing each route before a search", () => {
     [{ user: 2, owner: 2 }, 2, true],
     [{ user: 2, owner: 2 }, 1, false],
   ])(
-    "whether a request that needs %j can be made to succeed with %i users is %s",
+    "finds a way to make a request that needs %j succeed with %i users: %s",
     async (wanted, userCount, isFound) => {
       const routes: Routes = {
         "POST /a": ({ body }) => Promise.resolve(body["style"] !== 2 ? 422 : body["fits"] ? 200 : 404),
@@ -76,7 +76,7 @@ describe("probing each route before a search", () => {
     [429, "tries", false],
     [500, "tries", false],
   ])(
-    'whether a request that gets %i but writes to the table "%s" is kept for the race search is %s',
+    'a request that gets %i but writes to the table "%s" is kept for the race search: %s',
     async (status, table, isKept) => {
       const { survey, runner } = await surveyed({
         "POST /a": ({ write, body }) => write({ [table]: body }).then(() => status),
@@ -251,7 +251,7 @@ describe("probing each route before a search", () => {
   });
 });
 
-describe("the catalog of cases to search", () => {
+describe("the list of requests that a search will test", () => {
   test("gives each case only the setup requests that it needs", async () => {
     const routes: Routes = {
       [LOG_IN]: listing(),
@@ -276,7 +276,7 @@ describe("the catalog of cases to search", () => {
     expect(defined(pairs[0]).setup).toEqual([`${LOG_IN}-1`, "POST /fill-1", "parent-1", "child-1"]);
   });
 
-  test("ignores a table that changes while the service is idle, unless races.compare names it", async () => {
+  test("ignores a table that changes while the service is idle, unless the user lists it for comparison", async () => {
     const routes: Routes = {
       "POST /setup": ({ after, write }) => Promise.resolve(after(10_000, () => write({ beats: {} }))),
       "POST /a": adding("a"),

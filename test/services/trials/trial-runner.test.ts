@@ -54,7 +54,7 @@ test("TrialRunner undoes an attempt's writes, including those of its reads, but 
 });
 
 test.each([true, false])(
-  "TrialRunner restarts programs only if the undo failed (undo succeeded: %s)",
+  "the service is restarted between race attempts only if undoing the writes failed (undo succeeded: %s)",
   async (isUndone) => {
     const { runner, observe } = await opened();
     runner.effects.undo = () => Promise.resolve(isUndone);
@@ -79,7 +79,7 @@ test.each<[Order, number[], boolean]>([
   expect([seen.effects.map(({ row }) => row["n"]), seen.isAsOrdered]).toEqual([counts, isAsOrdered]);
 });
 
-test("with endsAtRefusal, a sequence stops at the first rejected request", async () => {
+test("a request sequence that is set to end on rejection sends nothing after the first rejected request", async () => {
   const { observe } = await opened();
   const statuses = async (endsAtRefusal: boolean) =>
     (await observe([ADD, REFUSED, ADD], { endsAtRefusal })).answers.map((answer) => answer?.status);
@@ -98,7 +98,7 @@ test.each([
   [400, false],
   [{ error: "no" }, false],
   [{ name: "a", error: "of a job" }, true],
-])("whether a search treats the response %j as a success is %s", async (result, isAccepted) => {
+])("the race and fault searches treat the response %j as a success: %s", async (result, isAccepted) => {
   const { observe } = await opened({ "POST /a": () => Promise.resolve(result) });
   expect((await observe([ADD])).answers[0]).toMatchObject({ isAccepted, tookMs: 2, isTimedOut: false });
 });
@@ -137,7 +137,7 @@ test("a Redis key written by a verification read is not counted as an effect of 
   expect((await trial.look([])).effects).toEqual([]);
 });
 
-test("OpenTrial.stepThrough returns the state after each write", async () => {
+test("stepping through a request returns the database state after each of its writes", async () => {
   const { runner } = await opened({
     async "POST /a"({ write }) {
       for (const state of ["open", "done"]) await write({ a: { id: 1, state } });
@@ -161,7 +161,7 @@ test("a token that changes when the service restarts is reported with its origin
   expect([startCount, effects[0]?.row, reads[0]?.body]).toEqual([2, row, { a: [row] }]);
 });
 
-test("after a crash TrialRunner skips the reads and restarts the programs", async () => {
+test("after the service crashes in a race test, the verification reads are skipped and the service is restarted", async () => {
   const endings: ProgramEnding[] = [];
   const { site, observe } = await opened({
     ...ROUTES,
@@ -178,7 +178,7 @@ test("after a crash TrialRunner skips the reads and restarts the programs", asyn
   expect(await observe([REMEMBER])).toMatchObject({ crash: null, answers: [{ body: { count: 1 } }] });
 });
 
-test("TrialRunner.open rejects if the service never listens", async () => {
+test("preparing a race test fails if the service never starts listening", async () => {
   await expect(TrialRunner.open({ ...scriptedSite({}), isListening: () => false }, 0)).rejects.toThrow(
     "api did not start listening",
   );

@@ -46,7 +46,7 @@ const call = {
   fetch: async () => Response.json({ token: "t" }, { headers: setting(...SESSIONS, "all=1") }),
 };
 
-test("passwordLogin sends a cookie only under its path, and one without a path everywhere", async () => {
+test("after a password login, a cookie is sent only under its path, or everywhere if it has none", async () => {
   const login = passwordLogin({ signIn: ["/auth/login", {}], header: "cookie: jwt=*" });
   const headers = await credentialsOf(login, call);
   expect(headersFor(headers, "/shop/cart")).toEqual({ cookie: "sid=shop; all=1; jwt=t" });

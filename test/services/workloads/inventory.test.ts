@@ -20,12 +20,12 @@ requests:
   - request: DELETE /notes/{{create.body.id}}
 `;
 
-test("uncalledAmong credits a request only to its most specific route", () => {
+test("a recorded request marks only its most specific matching route as called", () => {
   const routes = ["POST /notes/:id", "POST /notes/archive", "PUT /notes/:id", "DELETE /notes/:id/"];
   expect(uncalledAmong(routes, parseScript(REQUESTS))).toEqual(["POST /notes/:id", "PUT /notes/:id"]);
 });
 
-test("withNotRecorded replaces the notRecorded list and leaves the rest of the file unchanged", () => {
+test("updating a request file's list of unrecorded routes leaves the rest of the file unchanged", () => {
   const listed = withNotRecorded(withNotRecorded(REQUESTS, ["POST /old"]), ["PUT /notes/:id"]);
   expect(listed.startsWith(REQUESTS)).toBe(true);
   expect(notRecordedIn(listed)).toEqual(["PUT /notes/:id"]);

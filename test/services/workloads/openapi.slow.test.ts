@@ -182,7 +182,7 @@ test("a service that returns 503 for 30 s after a restart does not violate no-la
   expect(violations).toEqual([]);
 });
 
-test("no-lasting-5xx is still reported when the login itself keeps failing", async () => {
+test("lasting 5xx responses are reported even when it is the login that keeps failing", async () => {
   fileOf(
     "dead.cjs",
     `const fs = require("fs");

@@ -47,7 +47,7 @@ test("a write route counts as working if it changes a file, at once or later, or
   expect(writesOf(outcomes)).toEqual({ count: 6, workedCount: 6, causes: [] });
 });
 
-test("a 200 with an error, an unexpected redirect or a no-op is not a working write; a crash is reported", async () => {
+test("a write does not count as working if it returns an error body, redirects unexpectedly or changes nothing", async () => {
   const { outcomes, lines } = await prove(await systemOf("broken", "1"));
   const { workedCount, causes } = writesOf(outcomes);
   expect(Object.fromEntries(causes.map(({ cause, operations }) => [cause, operations]))).toMatchObject({

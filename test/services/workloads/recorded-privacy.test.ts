@@ -224,7 +224,7 @@ describe("the request file written from a recording", () => {
   });
 });
 
-test("withFewerRecorded offers a request in which one recorded value is replaced by a generated one", async () => {
+test("a recorded request can be varied by replacing one recorded value with a generated one", async () => {
   const { templates } = await written(entry("POST /patients", { a: "rash", b: "fever", ward: "north" }, {}));
   const all = defined(withOtherValues(defined(templates[0])).at(-1));
   expect(withFewerRecorded(all).map((each) => sent(each).body)).toContainEqual({

@@ -112,7 +112,7 @@ test("a recorded session with a wizard, two-step login and strict validation rep
   expect(new Set(statuses(/^post-files/))).toEqual(new Set([200]));
 });
 
-test("the wiki session also replays from curl commands, which have no responses", async () => {
+test("a recorded wiki session replays successfully from curl commands, which contain no responses", async () => {
   fileOf("wiki.sh", curlLines.filter((line) => !line.includes("/sync")).join("\n"));
   const { options } = await drawn(systemOf("wiki.sh"), "calm");
   expect(String(options.system.notes)).toContain("7 of 7 operations succeed");
@@ -142,7 +142,7 @@ test.each([
   },
 );
 
-test("a replayed request keeps its recorded id of 9, although an earlier request sent 5 in a field of the same name", async () => {
+test("a replayed request keeps its recorded id, although an earlier request sent another value in a field of the same name", async () => {
   const server = fileOf(
     "amounts.mjs",
     `import { createServer } from "node:http";

@@ -23,6 +23,6 @@ test.each([
   ["POST /auth/refresh-token", false],
   ["POST /notes/search", false],
   ["HEAD /notes", false],
-])("isWriteKind for %s returns %s", (kind, isWrite) => {
+])("the route %s is classified as a write: %s", (kind, isWrite) => {
   expect(isWriteKind(kind)).toBe(isWrite);
 });

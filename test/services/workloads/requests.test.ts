@@ -303,6 +303,9 @@ test.each([
   [{ code: 1, message: "no such pad", data: null }, true],
   [{ code: 0, message: "done", data: null }, false],
   [{ code: 1, msg: "success", data: null }, false],
-])("isErrorBody tells from the body %j whether a success status hides an error", (body, isError) => {
-  expect(isErrorBody(body)).toBe(isError);
-});
+])(
+  "the body %j is classified correctly as an error or a success, despite a success status",
+  (body, isError) => {
+    expect(isErrorBody(body)).toBe(isError);
+  },
+);

@@ -67,7 +67,7 @@ for (const index of [1, 2]) {
   shards.push({ file: `${index}.json`, document });
 }
 
-describe("the expect bounds of a campaign", () => {
+describe("a campaign's expected limits on metrics", () => {
   test("fail the campaign in every output format when they are violated", () => {
     expect(crossedBounds(whole)).toEqual([CROSSED, OF_RUN]);
     const comparison = compareWith(whole, null);
@@ -109,7 +109,7 @@ describe("the expect bounds of a campaign", () => {
     for (const { document } of shards) expect(crossedBounds(document)).toEqual([OF_RUN]);
   });
 
-  test("stop the campaign early under failuresMax if one run exceeds a per-run limit, but not for a limit over all runs", async () => {
+  test("trigger the stop-after-N-failures option when a per-run limit is exceeded, but not a limit over all runs", async () => {
     expect((await documentFor([CROSSED], null, 1)).isComplete).toBe(true);
     const stopped = await documentFor([OF_RUN], null, 1);
     expect(stopped.rows[0]?.tally.seedCount).toBe(1);
@@ -117,7 +117,7 @@ describe("the expect bounds of a campaign", () => {
   });
 });
 
-test("exactly the metrics marked isOfRun give a single value per run, rather than samples or a ratio", async () => {
+test("exactly the metrics declared as per-run give a single value per run, rather than samples or a ratio", async () => {
   const plan = drawPlan(toyScenario("one"), { seed: 1, policy, system: toySystem, invariants: [] });
   const outcome = await run(plan, { system: toySystem, invariants: [] });
   for (const { name, figure, isOfRun, quantile } of measures) {

@@ -211,7 +211,7 @@ expect:
   });
 
   test.each(["half-open", "stale-dns"])(
-    "a limit on read-outage is accepted for the fault %s, because that fault crashes a machine",
+    "a limit on read downtime is accepted with the fault %s, because that fault crashes a machine",
     (kind) => {
       const text = `cluster: { transport: connections }\nfaults: [{ kind: ${kind} }]\nexpect: [read-outage < 1s]\n`;
       expect(problemsIn(text)).toEqual([]);

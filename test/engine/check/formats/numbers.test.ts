@@ -30,6 +30,9 @@ test.each([
   expect(parseEdn(`[${text} 0]`, 1)).toEqual([value, 0]);
 });
 
-test.each(["1/0", "2r2", "99r1", "1.2.3", "1E999999999M"])("the invalid number %s is rejected", (text) => {
-  expect(() => parseEdn(text, 1)).toThrow("invalid EDN value");
-});
+test.each(["1/0", "2r2", "99r1", "1.2.3", "1E999999999M"])(
+  "the EDN parser rejects the invalid number %s",
+  (text) => {
+    expect(() => parseEdn(text, 1)).toThrow("invalid EDN value");
+  },
+);

@@ -111,7 +111,7 @@ describe("latency", () => {
     });
   });
 
-  test("three clients that each take 50 ms per request, including think time, measure 60 requests a second", async () => {
+  test("the measured throughput equals the number of clients divided by their time per request, including think time", async () => {
     // Three clients, each with a round trip of 10 ms and a pause of 40 ms.
     const workload = { clients: 3, operations: 100, think: "40ms", mix: { get: 1 } };
     await expectMeasures(planWith("quorum", { measure: true, workload }), { throughput: [3 / 0.05, 1] });
@@ -397,7 +397,7 @@ describe("hits", () => {
     },
   );
 
-  test("t-visibility counts from the acknowledgement, so it is 100% at once with overlapping quorums", async () => {
+  test("with overlapping quorums, every read sees a write as soon as it is acknowledged", async () => {
     const network = { latency: { kind: "constant", delay: "50ms" } };
     const workload = { clients: 6, rate: "40/s", mix: { get: 1, set: 1 } };
     for (const policy of ["quorum(read=1,write=3)", "multi-paxos"]) {
@@ -406,7 +406,7 @@ describe("hits", () => {
     }
   });
 
-  test("t-visibility has no evidence without writes, and is 100% if all clients use one replica", async () => {
+  test("the share of reads that see the latest write is 100% if all clients use one replica, and null without writes", async () => {
     const from = (mix: object): Plan =>
       planWith(LOCAL, { cluster: { machines: 3 }, workload: even(20, { from: "n1", mix }) });
     await expectMeasures(from({ get: 1 }), { "t-visibility-0ms": null });
@@ -456,7 +456,7 @@ describe("cost", () => {
     await expectMeasures(plan, { bytes: [20_000, 500], syncs: [3, 0.2], records: 3, "records-peak": 3 });
   });
 
-  test("cpu-skew is 3 when one of three machines serves all clients", async () => {
+  test("the CPU imbalance is 3 when one of three machines serves all clients", async () => {
     await expectMeasures(writes({}, { cpu: { operation: "1ms" } }), { "cpu-skew": 3 });
   });
 
@@ -470,7 +470,7 @@ describe("cost", () => {
     });
   });
 
-  test("one of two copies of a value leaves the zone, and R = 1, W = 3 tolerates failures only for reads", async () => {
+  test("a write to replicas in two zones counts one copy of the value as cross-zone traffic", async () => {
     const cluster = { zones: { a: ["n1", "n2"], b: ["n3"] } };
     await expectMeasures(writes({ valueLength: 10_000 }, { cluster, cpu: {} }), {
       "cross-zone-bytes": [10_000, 250],

@@ -49,7 +49,7 @@ test.each([
   [{ measure: true, cluster: { leader: "n2" } }, ["already-down"], { forgettingFromMs: 4000 }],
   [{ budget: { enforced: false } }, ["already-down"], { forgettingFromMs: 4000 }],
 ])(
-  "a scenario with %j gives a valid plan that omits faults only for the reasons %j",
+  "a scenario with %j generates a valid test plan, skipping faults only for the reasons %j",
   (fields, reasons, overBudget) => {
     const dropped: string[] = [];
     const plan = planWith("abd", { faults, ...fields }, ({ reason }) => void dropped.push(reason));

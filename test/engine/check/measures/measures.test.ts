@@ -104,7 +104,7 @@ describe("measures", () => {
     expect(ofWrites.filter(({ summary }) => !summary.includes("operations other than reads"))).toEqual([]);
   });
 
-  test("availability is counted over all, by kind, in faults and by side of a partition", () => {
+  test("availability is reported overall, for reads and writes, during faults, and for each side of a partition", () => {
     const lines = [
       "c1 set a 0..10",
       "c1 get a 20..24!",
@@ -124,7 +124,7 @@ describe("measures", () => {
     expect(measured("minority-availability", outcome(lines))).toBeNull();
   });
 
-  test("a hit is stale when its value had certainly been replaced", () => {
+  test("a hit counts as stale when its value had certainly been replaced before the read", () => {
     const stale = outcome([
       "c1 set a 0..10",
       "c1 set b 20..30",
@@ -156,7 +156,7 @@ describe("measures", () => {
     expect(measured("stale-age-max", fresh)).toBe(0);
   });
 
-  test("lost-writes is 1/2 if one of the two keys read at the end is missing, ignoring a third that was never read", () => {
+  test("the share of lost writes counts only the keys that were read at the end of the run", () => {
     const lines = [
       "c1 set a 0..10 key=k1",
       "c1 set b 20..30 key=k2",
@@ -167,7 +167,7 @@ describe("measures", () => {
     expect(measured("lost-writes", outcome(lines, { settleMs: 500 }))).toBe(1 / 2);
   });
 
-  test("records-peak is the highest record count of any machine", () => {
+  test('the measure "records-peak" is the highest record count of any machine', () => {
     const life = (machine: string, level: number) => {
       const peaks = [
         { name: "hints", level: 90, max: 100, atUs: 1 },
@@ -210,7 +210,7 @@ describe("measures", () => {
     expect(measured("load-skew", outcome([]))).toBe(1.5);
   });
 
-  test("a quorum run over 5 ms links measures 10 ms latency, and per-machine arrivals sum to the delivered messages", async () => {
+  test("a quorum read or write measures a latency of one network round trip", async () => {
     const plan = cachePlan({
       policy: "quorum",
       operations: [

@@ -73,7 +73,7 @@ test("a queue that keeps growing is no recovery, although no request has failed 
   expect(await secondsToRecover({ workload: { rate }, application: { timeout: "3s" } })).toBe(Infinity);
 });
 
-test("a normal 10% timeout rate does not count against recovery, but a permanently overloaded system never recovers", async () => {
+test("recovery time ignores a steady background rate of timeouts, and is infinite under permanent overload", async () => {
   // One query in ten outlasts the timeout: exp(-500 / 217).
   const origin = { concurrency: 200, serviceTime: { kind: "exponential", mean: "217ms" } };
   expect(await secondsToRecover({ faults: STALL, origin, workload: { rate: 30 } })).toBeLessThan(1);

@@ -199,7 +199,7 @@ test("the expected level decides the verdict, and anomalies that it allows are s
   expect(judged.findings).toMatchObject([{ anomaly: "G2-item", isForbidden: false }]);
 });
 
-test("each step of a cycle names what was read and what was missed", async () => {
+test("each step of a reported transaction cycle says which value was read or missed", async () => {
   const { findings } = await judge(["a& append x 1, append y 1", "b& r x [1], r y nil"]);
   expect(findings[0]?.cycles).toEqual([
     {

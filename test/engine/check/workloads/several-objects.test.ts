@@ -92,7 +92,7 @@ test("the bank checker accepts correct balances with cents despite floating-poin
 const about = (key: string, ...calls: readonly string[]) =>
   sequence(...calls).replaceAll("{:process", `{:key :${key}, :process`);
 
-test("keyed sets and banks are checked separately for each key", async () => {
+test("a history of several sets or banks is checked separately for each key", async () => {
   const strict = { expect: levelNamed("strict serializable") };
   const one = about("a", "add 1", "read -> [1]");
   expect(await judge(one + about("b", "add 2", "read -> [2]"), strict)).toMatchObject({ verdict: "valid" });
