@@ -13,7 +13,7 @@ import { readDefinition } from "../../sim/services/machine-file/service-definiti
 import { servicesOf } from "../../sim/services/machine-file/service-shape.ts";
 import { treeCpuMs } from "./process-cpu.ts";
 
-const PROGRAMS = ["raft", "queue", "saga", "election", "read-through"];
+const PROGRAMS = ["raft", "lease-raft", "queue", "saga", "election", "read-through"];
 const USAGE = `usage: npm run bench -- programs [${PROGRAMS.join("|")}]... [--seconds 60] [--runs 5000] [--first-seed 1] [--strategy NAME] [--bug NAME]... [--scenario NAME]...`;
 
 interface Search {

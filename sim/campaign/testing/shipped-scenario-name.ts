@@ -86,6 +86,8 @@ export type ShippedScenarioName =
   | "late-requests"
   | "late-responses"
   | "late-writes-when-full"
+  | "leaders-cases"
+  | "leaders-terms"
   | "leftover-volume"
   | "loads-forgotten"
   | "lossy-network"

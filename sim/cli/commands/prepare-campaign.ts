@@ -7,9 +7,11 @@ import { type Scenario, SCENARIO_SETS } from "../../engine/plan/scenario/scenari
 import { mayBeIn } from "../../engine/files/scenario-file.ts";
 import { adaptedScenario } from "../../engine/registry/adapted-scenario.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
+import { asksForCases } from "../../engine/world/faults/term.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
 import { type CliContext, printLines, printText } from "../context.ts";
+import type { ProgramSystem } from "../../services/machine-file/fit-plan.ts";
 import { faultRemarks } from "../fault-remarks.ts";
 import { requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
@@ -90,7 +92,7 @@ export async function prepareCampaign(
   const subjects = system === undefined ? named : await systemSubjects(system, named, cwd);
   const selection = new JobSelection(context, flags, words, usual);
   const { isBySystemAlone } = selection;
-  const sets = isBySystemAlone && usual.scenarios === undefined ? await usualSets(subjects) : tags;
+  const sets = isBySystemAlone && usual.scenarios === undefined ? await usualSets(subjects, preparer) : tags;
   const recordings = createRecordings();
   const overrides = overridesOf(flags);
   const found = selection.scenarioJobs(subjects, sets);
@@ -278,7 +280,9 @@ class JobSelection {
     if (tested === undefined || !isSubjectFile(tested.name)) return job;
     const { weight } = adaptedScenario(job.scenario, tested);
     const reportsCode = this.reportsCode && tested.machines !== undefined;
-    return { ...job, system: tested.name, weight, ...(reportsCode && { reportsCode }) };
+    // A run of programs is too slow for the whole list to go first, so only the likeliest cases do.
+    const caseCount = tested.machines !== undefined && job.scenario.faults.some(asksForCases) ? 3 : undefined;
+    return { ...job, system: tested.name, weight, caseCount, ...(reportsCode && { reportsCode }) };
   }
 
   private hasOutput(wanted: ReportOutput["format"]): boolean {
@@ -309,11 +313,13 @@ async function preparerOf(
 }
 
 /** The default scenario sets for a user's system. Real programs are slow, so they get scenarios with many faults per run. */
-export async function usualSets(subjects: readonly string[]): Promise<string[]> {
+export async function usualSets(subjects: readonly string[], preparer?: Preparer | null): Promise<string[]> {
   const { systems } = await registryFor(subjects);
-  const machines = findSubject(systems, subjects[0] ?? "")?.system.machines;
-  if (machines === undefined) return [SCENARIO_SETS.general];
-  return [SCENARIO_SETS.dense, ...(machines.replicas?.[0] === undefined ? [] : [SCENARIO_SETS.replicas])];
+  const system: ProgramSystem | undefined = findSubject(systems, subjects[0] ?? "")?.system;
+  const { general, dense, replicas, leaders } = SCENARIO_SETS;
+  if (system?.machines === undefined) return [general];
+  if (system.machines.replicas?.[0] === undefined) return [dense];
+  return [dense, replicas, ...((await (preparer ?? system).hasLeader?.(subjects[0] ?? "")) ? [leaders] : [])];
 }
 
 /** Whether this scenario is run for a user's system when the command line names no scenarios. */
@@ -331,12 +337,13 @@ function isDefault(
  * original scenarios.
  */
 function isDefaultForCache(
-  { name, isShipped, workload }: Scenario,
+  { name, isShipped, workload, tags }: Scenario,
   { monitors, tag = [] }: JobFlags,
   { scenarios }: UsualJobs,
 ): boolean {
   if (isShipped !== true) return true;
   if (scenarios !== undefined) return scenarios.includes(name);
+  if (tags.includes(SCENARIO_SETS.leaders)) return tag.includes(SCENARIO_SETS.leaders);
   const { edge = 0, own = 0 } = workload.mix;
   const fuzzesComponents = edge + own > 0;
   return !fuzzesComponents || includesInternalChecks(monitors) || tag.includes(SCENARIO_SETS.fuzz);

@@ -37,6 +37,7 @@ export interface Preparer {
   load(file: string): Promise<void>;
   /** Decides whether runs can start from the data that the service's first start stored, and tells the user if so. */
   start(subject: string): Promise<void>;
+  hasLeader(subject: string): Promise<boolean>;
   survey(
     subject: string,
     scenarios: readonly TrialScenario[],
@@ -58,6 +59,7 @@ const STARTS_PER_LIMIT = 4;
 const STEPS: Readonly<Record<PrepareTask["step"], string>> = {
   load: "loading the service, setting up its databases, and running it without faults",
   start: "the first start",
+  leader: "the search for a leader among the replicas",
   survey: "the survey of requests",
 };
 
@@ -92,6 +94,11 @@ export function createPreparer(
     async load(file) {
       const problem = (await perform({ kind: "prepare", step: "load", file }))?.problem;
       if (problem !== undefined) throw new UsageError(problem);
+    },
+    async hasLeader(subject) {
+      const limit = startRunLimit(runLimit);
+      const task = { kind: "prepare", step: "leader", subject } as const;
+      return (await perform(task, limit.signal).finally(limit.clear))?.hasLeader === true;
     },
     async start(subject) {
       const limit = startRunLimit(STARTS_PER_LIMIT * runLimit);

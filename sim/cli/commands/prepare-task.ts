@@ -18,6 +18,7 @@ import {
 
 export type PrepareTask = { readonly kind: "prepare" } & (
   | { readonly step: "load"; readonly file: string }
+  | { readonly step: "leader"; readonly subject: string }
   | { readonly step: "start"; readonly subject: string; readonly tracksCode: boolean }
   | {
       readonly step: "survey";
@@ -40,6 +41,7 @@ export interface Prepared {
   readonly problem?: string;
   readonly firstStart?: (FirstStart & { readonly disturbedEvery: number }) | null;
   readonly firstStartError?: string | undefined;
+  readonly hasLeader?: boolean | undefined;
   readonly isCut?: boolean;
   /** For each scenario that tests pairs of requests, the pairs that `--changed` skips. */
   readonly unchanged?: ReadonlyMap<TrialScenario, Unchanged>;
@@ -59,14 +61,13 @@ export async function prepare(task: PrepareTask, registry: Registry): Promise<Pr
   };
 }
 
-async function perform(
-  task: PrepareTask,
-  registry: Registry,
-): Promise<Pick<Prepared, "firstStart" | "firstStartError" | "unchanged" | "isTemporary">> {
+async function perform(task: PrepareTask, registry: Registry): Promise<Omit<Prepared, "entries">> {
   if (task.step === "load") return systemSubjectsOf(registry, task.file).then(() => ({}));
-  const { subject, tracksCode } = task;
+  const { subject } = task;
   const { systems } = await withSubjectFiles(registry, [subject]);
   const system: ProgramSystem | undefined = findSubject(systems, subject)?.system;
+  if (task.step === "leader") return { hasLeader: await system?.hasLeader?.(subject) };
+  const { tracksCode } = task;
   if (task.step === "start") {
     const found = await system?.firstStart?.(subject, undefined, tracksCode);
     const firstStart = found ? { ...found, disturbedEvery: DISTURBED_EVERY } : null;

@@ -49,7 +49,7 @@ export const run = {
 
 --system FILE tests your own system instead of the cache. If you have no
 scenarios, it uses those tagged "general". For Node.js programs it uses those
-tagged "dense", plus "replicas" if several machines run the same program.
+tagged "dense", plus "replicas" and "leaders" if it has replicas and a leader.
 
 Runs of the cache check what clients and operators can observe, and the safety
 invariants of its protocols. If you change the cache itself, --monitors all

@@ -1,6 +1,7 @@
 /** Detects a run that proves nothing: invariants hold trivially if no operation did any work. */
 import { type Operation, REFUSED, isPlanned } from "../contract/history.ts";
 import type { RunRecord } from "../contract/invariant.ts";
+import { hasRule } from "../contract/plan.ts";
 import type { Blocked } from "../contract/tested.ts";
 import { countEach } from "../kernel/collections.ts";
 import { programTroubles } from "./invariants/program-troubles.ts";
@@ -47,6 +48,8 @@ export function untestedIn(run: RunRecord): Untested | null {
       summary: "The policy was not used: each operation starts a separate test cluster",
     };
   }
+  if (run.leadership === "unseen" && hasRule(plan, "program-leaders"))
+    return { reason: "skipped", summary: "No leader was found: check `leader` in the machine file" };
   if (history.length === 0) return { reason: "skipped", summary: "No operation was called" };
   const isSkipped = ({ error }: Operation): boolean => error === REFUSED;
   if ((early.length > 0 ? early : history).every(isSkipped)) {

@@ -145,6 +145,8 @@ const ruleSchema = z.enum([
   "own-identities",
   // During the faults, a client whose `audit` operation has failed retries after 400 ms instead of 50 ms.
   "patient-clients",
+  // `term` faults follow the leader among a program's replicas, and leave the links of clients alone.
+  "program-leaders",
   // For operations that were recorded from a real system: the clock starts no earlier than the time of the recording, and dates
   // in the operations are relative to that time.
   "recorded-time",

@@ -5,6 +5,9 @@ import type { Plan } from "./plan.ts";
 /** The machine from which clients call programs. */
 export const CLIENTS = "clients";
 
+/** The step name of any message between a program's replicas. It is empty, like the name that the network gives a datagram. */
+export const REPLICA_MESSAGE = "";
+
 export function runsPrograms({ cluster }: Pick<Plan, "cluster">): boolean {
   return cluster.machines.at(-1) === CLIENTS;
 }

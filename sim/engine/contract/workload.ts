@@ -42,6 +42,8 @@ export interface LoadingOperation extends PlanOperation {
 export interface Turn {
   /** The access pattern of an operation with several parts, such as a transaction. By default, it is drawn at random. */
   readonly scope?: "writes-all" | "writes-one" | "reads-all" | undefined;
+  /** Asks a user's system for an operation other than its `audit`, if it has one. */
+  readonly isWrite?: boolean;
   /** The name of the operation, such as `c1#7`, unique in the run. */
   readonly id: string;
   readonly client: string;

@@ -54,9 +54,10 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
 
 /**
  * Returns the scenario's share of runs for a user's system. The stated weights are tuned for the built-in system, so they apply
- * only to the scenario set `replicas`, which is tuned for systems with quorums.
+ * only to the scenario sets `replicas` and `leaders`, which are tuned for systems with quorums.
  */
 function weightOf({ tags, weight }: Scenario, { machines }: System): number {
+  if (tags.includes(SCENARIO_SETS.leaders)) return weight;
   if (!tags.includes(SCENARIO_SETS.replicas)) return 1;
   return hasQuorums(machines) ? weight : PAIR_WEIGHT;
 }
@@ -67,6 +68,8 @@ function weightOf({ tags, weight }: Scenario, { machines }: System): number {
  */
 function withDrift(scenario: Scenario, ppm: number | undefined): Scenario {
   const { faults, budget, phases } = scenario;
+  if (ppm === 0 && scenario.tags.includes(SCENARIO_SETS.leaders))
+    return { ...scenario, budget: { ...budget, clockSkewMs: 0 } };
   if (ppm === undefined || !faults.some(({ kind }) => kind === "clock-drift")) return scenario;
   const count = { min: Math.min(1, ppm), max: Math.min(1, ppm) };
   const drift = { count, ppm: { min: ppm / 2, max: ppm } };

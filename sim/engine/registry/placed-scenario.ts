@@ -16,7 +16,7 @@ const GRACE_MS = 2000;
  */
 export function placedScenario(scenario: Scenario, system: Pick<System, "machines" | "survives">): Scenario {
   if (system.machines === undefined) return scenario;
-  const { services, outside = [], clients } = system.machines;
+  const { services, outside = [], clients, replicas = [] } = system.machines;
   const losesDisks = services.some((machine) => system.survives?.("disk-loss", machine) === true);
   const { cluster } = scenario;
   const machines = [...services, ...outside, clients];
@@ -49,6 +49,7 @@ export function placedScenario(scenario: Scenario, system: Pick<System, "machine
       ...spec,
       kind,
       ...("among" in specShape && { among: names === undefined || names.length === 0 ? services : names }),
+      ...(kind === "term" && { among: replicas.find(([first]) => first === services[0]) }),
       ...(from !== undefined && { from: placed(from) }),
       ...(to !== undefined && { to: placed(to) }),
       ...(kind === "power-loss" && outside.length > 0 && { spared: outside }),

@@ -52,9 +52,11 @@ export interface Injection {
 
 export type StepListener = (machine: string, verb: StepVerb, name: string, message?: Outgoing) => void;
 
+type Begin = (machine: string, message: Outgoing | undefined) => boolean;
+
 interface Waiting {
   readonly step: StepPattern;
-  readonly begin: () => boolean;
+  readonly begin: Begin;
   timesLeft: number;
 }
 
@@ -80,7 +82,7 @@ export class Moments {
    * @param begin called in the middle of the event in which the step happens. If it returns false, it is called again
    *   when the step happens again.
    */
-  wait(owner: object, step: StepPattern, begin: () => boolean): void {
+  wait(owner: object, step: StepPattern, begin: Begin): void {
     this.waiting.set(owner, { step, begin, timesLeft: step.number });
   }
 
@@ -96,7 +98,7 @@ export class Moments {
       if ((step.machine ?? machine) !== machine || step.verb !== verb) continue;
       if (!step.names.includes(name) && !step.names.includes(ownName)) continue;
       if (--each.timesLeft > 0) continue;
-      if (begin()) this.waiting.delete(owner);
+      if (begin(machine, message)) this.waiting.delete(owner);
     }
   }
 }

@@ -94,7 +94,7 @@ export function assemble(
     },
     outsideDivergence: () =>
       [...backends.values()].flatMap(({ divergence }) => divergence?.() ?? [])[0] ?? null,
-    rulesOf: () => [
+    rulesOf: ({ faults }) => [
       "antithesis-output",
       "await-startup",
       "confirmed-recovery",
@@ -103,6 +103,7 @@ export function assemble(
       "own-identities",
       // Replicated services reject requests during each leader election, so clients should retry slowly.
       ...(hasQuorums({ replicas }) ? ["patient-clients" as const] : []),
+      ...(faults.some(({ kind }) => kind === "term") ? ["program-leaders" as const] : []),
       ...(withoutRecordedTime ? ["recorded-time" as const] : []),
       "seeded-randomness",
       "staggered-starts",

@@ -102,6 +102,7 @@ export async function bindServices(
     checks: services.checks ?? {},
     trials: services,
     audit: services.audit,
+    leader: services.leader,
     recordsCalls: services.recordsCalls === true,
     recordsEffects: services.recordsEffects === true,
     variants: services.variants ?? {},
@@ -121,7 +122,7 @@ export async function bindServices(
       ? new SystemFileError(`${file}: system.operations: ${error.message}`)
       : error;
   }
-  const system = { ...assemble(services, deployment), startupMs: createStartupTimer(services, deployment) };
+  const system = { ...assemble(services, deployment), ...createStartupTimer(services, deployment) };
   return withPairFinder(services, deployment, withFirstStart(system, { services, deployment, assemble }));
 }
 

@@ -50,6 +50,9 @@ export interface Deployment {
   readonly onRefusalLoop?: (problem: string) => void;
   /** Called when a run begins, for callers that read the data stores directly. */
   readonly onBegin?: (system: WatchedSystem) => void;
+  readonly leader?: ServiceSystem["leader"];
+  /** Called when a replica becomes leader. If this is set, every run watches for leaders. */
+  readonly onLeader?: (() => void) | undefined;
   readonly startMs: number;
   /** Loads this system without the recording's start time, for plans that lack the rule `recorded-time`. */
   readonly withoutRecordedTime?: (() => Promise<System>) | undefined;

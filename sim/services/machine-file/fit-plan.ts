@@ -18,6 +18,8 @@ export interface FirstStart {
 export interface ProgramSystem extends System {
   /** Measures how long a fault-free first start takes, for plans with the rule `await-startup`. May run a simulation to find out. */
   readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
+  /** Whether the machine file names a leader's announcement, or the replicas follow one of them in the run of `startupMs`. */
+  readonly hasLeader?: (subject: string) => Promise<boolean>;
   /** Measures the first start by simulation, for plans with the rule `after-first-start`. Null if it cannot be skipped. */
   firstStart?(subject: string, isAborted?: () => boolean, tracksCode?: boolean): Promise<FirstStart | null>;
   /** Why `firstStart` returned null, if that was an error. */
@@ -91,12 +93,12 @@ function afterStartup(plan: Plan, startupMs: number): Plan {
   };
 }
 
-/** Copies the plan's faults into a random window of the startup, except clock faults, whose errors would add up too far. */
+/** Copies the plan's faults into a random window of the startup, except clock faults, whose errors would add up too far, and terms. */
 function duringStartup({ seed, faults, phases: { healMs } }: Plan, startupMs: number): Fault[] {
   if (healMs === 0) return [];
   const stretch = createDraw(seed).int("startup", 0, Math.ceil(startupMs / healMs) - 1);
   return faults
-    .filter(({ kind }) => faultKind(kind)?.clockFault === undefined)
+    .filter(({ kind }) => kind !== "term" && faultKind(kind)?.clockFault === undefined)
     .map((fault) => delayed(fault, stretch * healMs));
 }
 

@@ -1,7 +1,7 @@
 /** Hosts one run of a system of services: starts the service and client programs, and restarts any that exit. */
 import type { CallSink } from "../../engine/contract/call.ts";
 import type { Extras } from "../../engine/contract/host.ts";
-import type { Plan } from "../../engine/contract/plan.ts";
+import { hasRule, type Plan } from "../../engine/contract/plan.ts";
 import type { BackendContents, RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import { CLIENTS, needsSteps } from "../../engine/contract/program-steps.ts";
 import { SILENT_NODE } from "../../engine/contract/system-node.ts";
@@ -24,6 +24,7 @@ import type { HostParts } from "./trial-site.ts";
 import { unreachableIn } from "./unreachable.ts";
 import type { Intent } from "./tested/tested.ts";
 import { codeWatch, type CodeWatch } from "./changes/code-watch.ts";
+import type { watchLeaders } from "./watch-leaders.ts";
 import type { CodeCounter } from "./code-counter.ts";
 import type { CallTap } from "../calls/record-calls.ts";
 import type { FileCoverage } from "../../engine/contract/code-coverage.ts";
@@ -71,6 +72,7 @@ class HostedRun {
   code: FileCoverage[] | undefined;
   clients: ClientMachine | null = null;
   effects: EffectWatcher | undefined;
+  leaders: ReturnType<typeof watchLeaders> | undefined;
   private readonly deployment: Deployment;
   private readonly plan: Plan;
   private readonly extras: ServiceExtras;
@@ -129,7 +131,9 @@ class HostedRun {
       deployment.decodesCalls === true;
     this.checksCalls = needsContent || needsSteps(plan);
     const hasSteps = needsSteps(plan) || extras.tapsCalls === true || extras.tapsMessages === true;
-    if (!needsContent && !hasSteps) return;
+    if (hasRule(plan, "program-leaders") || deployment.onLeader !== undefined)
+      this.leaders = (await import("./watch-leaders.ts")).watchLeaders(deployment, this.system);
+    if (!needsContent && !hasSteps && this.leaders === undefined) return;
     const { kernel, world } = this.system;
     processes.callWatch = (await import("./call-watch.ts")).watchCalls(
       deployment,
@@ -139,10 +143,11 @@ class HostedRun {
       plan,
       this.secrets,
       sink,
-      hasSteps ? world.moments.note.bind(world.moments) : undefined,
+      this.leaders?.stepped ?? (hasSteps ? world.moments.note.bind(world.moments) : undefined),
       (name) => (processes.roleOf(name) === "provider" ? () => processes.refusing.add(name) : undefined),
       needsContent,
     );
+    if (this.leaders !== undefined) processes.callWatch.tap.listenToWrites(this.leaders.wrote);
   }
 
   readonly watchEffects = async (): Promise<SystemEffects> => (await this.loadEffects()).watch();
@@ -248,10 +253,11 @@ export function createServiceHost(
     },
     driver: plan.trials && trialDriver((driver) => run.searchTrials(driver)),
     startDelayUs: (machine, incarnation) => processes.startDelayUs(machine, incarnation),
-    boot(env) {
+    boot(given) {
+      const { env, node } = run.leaders?.boot(given) ?? { env: given, node: SILENT_NODE };
       const instance = processes.start(env);
       if (env.id === CLIENTS) run.startClients(instance);
-      return SILENT_NODE;
+      return node;
     },
     terminate: (machine) => signal(machine, "SIGTERM"),
     crashed(machine) {

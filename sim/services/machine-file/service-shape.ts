@@ -39,6 +39,7 @@ const forwarded = z
   );
 const hostPort = z.string().regex(/^[^\s/]+:\d{1,5}$/, 'expected a host and a port, such as "db:5432"');
 
+const announcement = z.partialRecord(z.enum(["log", "fact"]), z.string().min(1));
 const strings = z.array(z.string()).optional();
 const count = z.int().min(1).max(MACHINES_MAX).optional();
 
@@ -275,6 +276,7 @@ const systemSchema = z.looseObject({
   workingWrites: z.int().min(0).optional(),
   searchedWrites: z.int().min(0).optional(),
   progress: progressShape.optional(),
+  leader: z.union([z.literal(false), announcement], "expected { log }, { fact } or false").optional(),
   survives: z.array(z.literal("disk-loss")).optional(),
   variants: z.record(z.string(), z.looseObject({ env: environment.optional() })).optional(),
   invariants: z

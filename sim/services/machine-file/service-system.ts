@@ -165,6 +165,8 @@ export interface ServiceSystem<Inputs extends object = Readonly<Record<string, D
    * client of each healed instance then retries `operations` in order until each succeeds. By default only `audit` must succeed.
    */
   readonly progress?: { readonly needs: "one" | "majority" | "all"; readonly operations: readonly string[] };
+  /** A part of the line or the fact with which a replica announces its election, or false for no leader. Default: inferred. */
+  readonly leader?: { readonly log?: string; readonly fact?: string } | false;
   /**
    * With `disk-loss`, one machine at a time may restart with an empty disk. Database servers never do. By default, synced data
    * survives every crash.

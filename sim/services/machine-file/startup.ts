@@ -17,35 +17,44 @@ const PAUSE_MS = 1000;
 const TIMEOUT_MS = 5000;
 /** Limits the cost of measuring a system that stays busy and never responds. */
 const EVENTS_MAX = 200_000;
+/** How long replicas get to elect a leader and exchange a few heartbeats, after their first response to a client. */
+const LEADER_WAIT_MS = 5000;
 const STILL_STARTING = /\bECONNREFUSED\b|\b50[23]\b/;
 
-/** Returns a function that measures a variant's startup time on first use, with one run per variant. */
+/** Returns functions that measure a variant's startup on first use, with one run per variant. */
 export function createStartupTimer(
   services: ServiceSystem,
   deployment: Deployment,
-): NonNullable<ProgramSystem["startupMs"]> {
-  const known = new Map<string, number>();
-  return async (subject, isAborted) => {
+): Required<Pick<ProgramSystem, "startupMs" | "hasLeader">> {
+  const known = new Map<string, { readyMs: number; hasLeader: boolean }>();
+  const infersLeader = services.leader === undefined && calledMachines(deployment).length > 1;
+  async function measure(subject: string, isAborted?: () => boolean) {
     const variant = variantOf(deployment, subject);
-    if (known.has(variant)) return known.get(variant) as number;
-    let latestMs = 0;
-    const work = (client: Client) =>
-      callUntilAnswered(client, services, deployment, (atMs) => (latestMs = Math.max(latestMs, atMs)));
-    const readyMs = await cachedRuns(deployment, ["startup", variant], async () => {
-      await runWithoutFaults(services, deployment, variant, work, {
-        isAborted,
-        eventsMax: EVENTS_MAX,
-      });
-      if (latestMs === 0) noteUnknownInput();
-      return latestMs;
+    const found = known.get(variant) ?? { readyMs: 0, hasLeader: Boolean(services.leader) };
+    if (known.has(variant)) return found;
+    const onLeader = infersLeader ? () => (found.hasLeader = true) : undefined;
+    const onAnswer = (atMs: number): number => (found.readyMs = Math.max(found.readyMs, atMs));
+    async function work(client: Client): Promise<void> {
+      await callUntilAnswered(client, services, deployment, onAnswer);
+      if (infersLeader && !found.hasLeader) await client.sleep(LEADER_WAIT_MS);
+    }
+    const result = await cachedRuns(deployment, ["startup and leader", variant], async () => {
+      const limits = { isAborted, eventsMax: EVENTS_MAX };
+      await runWithoutFaults(services, { ...deployment, onLeader }, variant, work, limits);
+      if (found.readyMs === 0) noteUnknownInput();
+      return found;
     }).catch((error: unknown) => {
       // Rethrow only aborts. The plan's own run will report any other error.
       if (error instanceof AbortedError) throw error;
       if (!(error instanceof RunawayError)) noteUnknownInput();
-      return latestMs;
+      return found;
     });
-    known.set(variant, readyMs);
-    return readyMs;
+    known.set(variant, result);
+    return result;
+  }
+  return {
+    startupMs: async (subject, isAborted) => (await measure(subject, isAborted)).readyMs,
+    hasLeader: async (subject) => (await measure(subject)).hasLeader,
   };
 }
 

@@ -1,4 +1,4 @@
-// What the five machine files share.
+// What the machine files share.
 import { post } from "./service.mjs";
 
 export const ask =
@@ -8,13 +8,13 @@ export const ask =
 
 export const ownId = (_draw, id) => id;
 
-/** @param bugs for each, what it does, and the report on github.com that its kind comes from */
+/** @param bugs for each, what it does, and the report on github.com that its kind comes from, if any */
 export const variantsOf = (bugs) => ({
   correct: { summary: "No bug." },
   ...Object.fromEntries(
     Object.entries(bugs).map(([BUG, [what, report]]) => [
       BUG,
-      { summary: `${what} (github.com/${report})`, env: { BUG } },
+      { summary: report === undefined ? what : `${what} (github.com/${report})`, env: { BUG } },
     ]),
   ),
 });

@@ -1,4 +1,4 @@
-// What the five programs share.
+// What the programs share.
 import { createServer, request } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -91,7 +91,7 @@ export function drawTerms(
       };
       const { f, input } =
         isDrawn || api.audit === null
-          ? api.draw({ ...turn, draw: draw.at(id) })
+          ? api.draw({ ...turn, isWrite: api.machines !== undefined, draw: draw.at(id) })
           : { f: api.audit, input: undefined };
       return {
         id,

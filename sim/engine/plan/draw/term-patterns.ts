@@ -260,6 +260,32 @@ const rivals: DrawPattern = (drawn, keys) => ({
   waiting: ["peer", "rival"],
 });
 
+/** Like `unheard`, and the old leader gets several writes to one key that it cannot replicate. */
+const stranded: DrawPattern = (drawn, keys, draw) => {
+  const call = write("leader", keys);
+  const old = Array.from({ length: draw.pick("count", [1, 3, 5, 9]) }, (): TermSession => ["start", call]);
+  const { fault, sessions } = unheard(drawn, keys, draw);
+  return { fault, sessions: [...old, ...sessions] };
+};
+
+/** The leader may replicate only the first entries that it has from an earlier term, as in figure 8 of the Raft paper. */
+const inheriting: DrawPattern = (drawn, keys, draw) => ({
+  fault: { ...failover(drawn), lingerMs: LINGER_MS, messages: draw.pick("messages", [4, 4, 6, 8, 12, 80]) },
+  sessions: keys.latest(2).map((key) => ["elected", { at: "leader", key, afterMs: 50 }]),
+});
+
+/** The new leader reads the latest keys. */
+const reading: DrawPattern = (drawn, keys) => ({
+  fault: failover(drawn),
+  sessions: reads("elected", "leader", keys.latest(2)),
+});
+
+/** A candidate may win on a vote from its previous election, and nobody hears of that. */
+const lateVote: DrawPattern = (drawn, keys, draw) => {
+  const { fault, sessions } = unheard(drawn, keys, draw);
+  return { fault: { ...fault, lateResponse: draw.pick("round", [1, 1, 2]) }, sessions };
+};
+
 /** Extends a pattern so that all machines lose power when the leader's term ends, except those with the roles in `spares`. */
 const thenRestart =
   (pattern: DrawPattern, ...spares: During["at"][]): DrawPattern =>
@@ -300,6 +326,8 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
     scoped(unfinished([1, 2, 2, 3]), "writes-all"),
     scoped(thenRestart(replacing, "leader"), "writes-one"),
   ],
+  "inherited-entries": [stranded, inheriting, reading, reading],
+  "late-vote": [lateVote, competing],
 };
 
 /**

@@ -13,6 +13,7 @@ export function createOwnWorkload(
   const { operations, isKeyed = true, audit, progress } = own;
   const choice = Object.entries(operations);
   const weights = choice.map(([, { weight = 1 }]) => weight);
+  const writeWeights = choice.map(([f, { weight = 1 }]) => (f === audit ? Number.EPSILON : weight));
   function asked(f: string, draw: Draw, id: string): OperationChoice {
     const { input } = operations[f] as OwnOperation;
     return input === undefined ? { f } : { f, input: drawInput(file, f, input, draw.at("input"), id) };
@@ -20,7 +21,8 @@ export function createOwnWorkload(
   return {
     isKeyed,
     audit: audit ?? null,
-    draw: ({ draw, id }: Turn) => asked(choice[draw.weighted("call", weights)]?.[0] as string, draw, id),
+    draw: ({ draw, id, isWrite }: Turn) =>
+      asked(choice[draw.weighted("call", isWrite ? writeWeights : weights)]?.[0] as string, draw, id),
     ...(progress !== undefined && {
       progress: (_plan, id, draw) => progress.operations.map((f) => asked(f, draw, id)),
     }),

@@ -1,11 +1,13 @@
 /** Carries out the `term` faults of a plan, one after the other: partition, election, a few messages, interruption. */
-import type { PlanOperation } from "../../contract/plan.ts";
+import { hasRule, type PlanOperation } from "../../contract/plan.ts";
+import { CLIENTS } from "../../contract/program-steps.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { groupBy } from "../../kernel/collections.ts";
 import { type During, isTerm, type TermFault } from "../../world/faults/term.ts";
 import { mayCrash } from "../aim/crash-permit.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
+import { delayResponse } from "./late-response.ts";
 import { cutLink, Leaders } from "./leaders.ts";
 import { ElectionTimeout } from "./patience.ts";
 import { CaseRun } from "./run-case.ts";
@@ -43,7 +45,14 @@ export function runTerms(simulation: Simulation): () => boolean {
       new CaseRun(simulation, fault, fault.case, progress.leaders).schedule(next);
     else new Term(simulation, fault, progress, next).schedule();
   }
-  next();
+  // A program's leader may have to be inferred from its heartbeats, which takes an undisturbed cluster.
+  function awaitLeader(first: TermFault): void {
+    const isLate = simulation.kernel.nowUs / 1000 >= first.startMs + first.waitMs;
+    if (progress.leaders.findNew(first) || isLate) return next();
+    new TermStage(simulation, backgroundCause("fault/term")).after(PROBE_PAUSE_MS, () => awaitLeader(first));
+  }
+  if (hasRule(simulation.plan, "program-leaders")) awaitLeader(progress.remaining[0] as TermFault);
+  else next();
   return () => hasEnded;
 }
 
@@ -55,6 +64,7 @@ class Term {
   private readonly stages: Readonly<Record<"whole" | "election" | "interruption", TermStage>>;
   /** A copy of the fault for the report, updated with the times at which it actually started and ended. */
   private readonly actual: TermFault;
+  private undo: (() => void) | undefined;
   private messageCount = 0;
   private countedFrom = "the term began";
 
@@ -84,6 +94,10 @@ class Term {
     return this.simulation.kernel.nowUs / 1000;
   }
 
+  /** The clients of programs are on the network too, and must still reach a leader that is cut off. */
+  private readonly mayCut = (...ends: string[]): boolean =>
+    !ends.includes(CLIENTS) || !hasRule(this.simulation.plan, "program-leaders");
+
   private begin(): void {
     const { simulation, fault, actual, stages } = this;
     const { world, observed } = simulation;
@@ -96,18 +110,22 @@ class Term {
       moment,
       ...(isReplaced ? [`with ${leaders.roles(fault).leader} now leading`] : []),
       cut === null ? "all links worked" : `${cut.text}${delays ? " (messages delayed)" : ""}`,
+      ...(fault.lateResponse === undefined ? [] : ["a response to the first candidate was held back"]),
       ...slowDisks.map((machine) => `${machine} had a slow disk`),
     ].join(", ");
     observed.triggered.add(fault);
     observed.atLeader.set(fault, actual);
     switchFault(simulation, actual, "start");
-    if (cut !== null)
-      world.network.impose(fault, { matches: cut.matches, isBlocked: !delays, isClogged: delays });
+    const matches = (from: string, to: string): boolean =>
+      cut?.matches(from, to) === true && this.mayCut(from, to);
+    if (cut !== null) world.network.impose(fault, { matches, isBlocked: !delays, isClogged: delays });
     for (const machine of slowDisks)
       world.disk(machine).impose(this.progress, { delayFactor: fault.slowFactor ?? SLOW_DISK_FACTOR });
     for (const session of this.sessions("start")) stages.whole.send(session, leaders.roles(fault));
     stages.whole.after(fault.endMs - this.nowMs, () => this.interrupt());
     if (fault.interruptsElection === true) this.startCounting();
+    if (fault.lateResponse !== undefined)
+      this.undo = delayResponse(simulation, stages.election, fault.lateResponse, leaders.roles(fault).leader);
     this.awaitElection(cut !== null);
   }
 
@@ -133,9 +151,11 @@ class Term {
         else if (first.f === this.simulation.system.workload.audit) probe(first, attempt + 1);
       });
     };
-    for (const operation of this.sessions("electing").flat()) probe(operation, 1);
-
     const isFailover = isPartitioned && (fault.cut === "leader" || fault.cut === "minority");
+    // A program may redirect a probe to the old leader, whose response would end the wait too early.
+    if (!isFailover || !hasRule(this.simulation.plan, "program-leaders"))
+      for (const operation of this.sessions("electing").flat()) probe(operation, 1);
+
     const patienceMs =
       this.simulation.plan.deadlineMs + progress.patience.limitMs(isFailover || !progress.leaders.isKnown);
     if (isFailover) progress.patience.noteFailoverAttempt();
@@ -221,13 +241,14 @@ class Term {
     // Crash no machine if this `term` fault has reached its time limit, because the run may end at that time and leave the
     // machine down.
     const victims = actual.endMs < fault.endMs ? this.chooseVictims(untilUs) : [];
-    world.network.impose(this, { matches: () => true, isBlocked: true });
+    world.network.impose(this, { matches: this.mayCut, isBlocked: true });
     if (victims.length > 0) this.note(`${moment}, ${victims.join(" and ")} lost power`);
     for (const machine of victims) world.crash(machine, { keepsDisk: true });
     this.liftSlowDisks(victims);
     stages.interruption.after(actual.endMs - this.nowMs, () => {
       world.network.lift(this);
       world.network.lift(fault);
+      this.undo?.();
       for (const machine of victims) world.restart(machine);
       switchFault(simulation, actual, "stop");
       // Without durable disks, a restarted machine must recover from its peers. Wait for that, because another partition now

@@ -1,7 +1,8 @@
-import type { PlanOperation } from "../../contract/plan.ts";
+import { hasRule, type PlanOperation } from "../../contract/plan.ts";
+import { REPLICA_MESSAGE } from "../../contract/program-steps.ts";
 import type { Cause } from "../../kernel/cause.ts";
 import { WORLD_LANE } from "../../kernel/kernel.ts";
-import type { StepVerb } from "../../world/moments.ts";
+import type { Outgoing, StepVerb } from "../../world/moments.ts";
 import { NEXT } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import type { Roles } from "./leaders.ts";
@@ -50,10 +51,16 @@ export class TermStage {
   onMessage(verb: StepVerb, work: () => void): void {
     const { messages = [], backgroundMessages } = this.simulation.system;
     const names = messages.filter((name) => backgroundMessages?.has(name) !== true);
+    const isOfProgram = hasRule(this.simulation.plan, "program-leaders");
+    this.listen(verb, isOfProgram ? [REPLICA_MESSAGE] : names, () => this.after(0, work));
+  }
+
+  /** Calls `work` in the middle of the event in which a step happens, so that it can still hold the message. */
+  listen(verb: StepVerb, names: string[], work: (machine: string, message?: Outgoing) => void): void {
     const step = { machine: undefined, verb, names, number: 1 };
     this.waits.push(step);
-    this.simulation.world.moments.wait(step, step, () => {
-      this.after(0, work);
+    this.simulation.world.moments.wait(step, step, (machine, message) => {
+      work(machine, message);
       return false;
     });
   }

@@ -42,6 +42,8 @@ const SEQUENCE_NAMES = [
   "lagging-follower",
   "retried-write",
   "abandoned-write",
+  "inherited-entries",
+  "late-vote",
 ] as const;
 
 export type SequenceName = (typeof SEQUENCE_NAMES)[number];
@@ -120,6 +122,8 @@ export const term = defineFault({
     heals: z.boolean().optional(),
     /** When the partition heals, the link between the old and the new leader stays cut, so both compete for the same followers. */
     separatesLeaders: z.boolean().optional(),
+    /** In a program, the response to this request of the first candidate arrives only in its next election. A pre-vote is request 1. */
+    lateResponse: z.int().min(1).max(MESSAGES_MAX).optional(),
     slowDisks: z.array(machineName).optional(),
     /** How many times longer the slow disks take. Default: 50. */
     slowFactor: z.number().min(1).max(1000).optional(),
@@ -155,7 +159,7 @@ export const term = defineFault({
   impairsNetwork: true,
   checkSpec: misplacedTriggers,
   checkFault: misplacedTriggers,
-  draw({ messages: { min, max }, crashes, wait }, { draw, machines }) {
+  draw({ messages: { min, max }, crashes, wait }, { draw, targets: machines }) {
     const chance = (label: string, probability: number): boolean => draw.uniform(label) < probability;
     const some = (label: string, probability: number): string[] =>
       machines.filter((machine) => chance(`${label} ${machine}`, probability));

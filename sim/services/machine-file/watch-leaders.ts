@@ -1,0 +1,60 @@
+/** Tells `term` faults which machine of the first service leads, and when those machines exchange messages. */
+import { CLIENTS, REPLICA_MESSAGE } from "../../engine/contract/program-steps.ts";
+import { SILENT_NODE } from "../../engine/contract/system-node.ts";
+import { withoutPool } from "../../engine/files/without-pool.ts";
+import { changedEnv } from "../../engine/run/changed-env.ts";
+import { gistOf } from "../../engine/text/gist.ts";
+import type { JournalNote, MachineEnv } from "../../engine/world/machines/machine-env.ts";
+import type { Outgoing, StepListener } from "../../engine/world/moments.ts";
+import type { WatchedSystem } from "../effects/watch-effects.ts";
+import { decodePacket } from "../nodejs/datagrams/packet.ts";
+import { calledMachines, type Deployment } from "./deployment.ts";
+import { createLeaderInference } from "./infer-leader.ts";
+
+const BYTES_READ = 1000;
+
+export function watchLeaders(deployment: Deployment, { kernel, world: { moments } }: WatchedSystem) {
+  const replicas = calledMachines(deployment);
+  const { fact, log } = deployment.leader || {};
+  const hasBecomeLeader = (fact ?? log) === undefined ? createLeaderInference(replicas) : () => false;
+  const elected: string[] = [];
+  const namesOfClients = new Set<string>();
+
+  function elect(machine: string): void {
+    elected.push(machine);
+    deployment.onLeader?.();
+    moments.note(machine, "sends", REPLICA_MESSAGE);
+  }
+
+  function wrote(from: string, to: string, bytes: Buffer, message: Outgoing): void {
+    if (from === to || !replicas.includes(from) || !replicas.includes(to)) return;
+    if (hasBecomeLeader(from, to, kernel.nowUs, bytes.toString("latin1", 0, BYTES_READ))) elect(from);
+    moments.note(from, "sends", REPLICA_MESSAGE, { ...message, receiver: () => to });
+  }
+
+  const stepped: StepListener = (machine, verb, name, message) => {
+    moments.note(machine, verb, name, message);
+    if (machine === CLIENTS) namesOfClients.add(name);
+    else if (verb === "receives" && !namesOfClients.has(name)) moments.note(machine, verb, REPLICA_MESSAGE);
+  };
+
+  function boot(env: MachineEnv) {
+    function journal(note: JournalNote): void {
+      env.journal(note);
+      const { name, text = "" } = Object(note.data) as { readonly name?: string; readonly text?: string };
+      const isAnnounced = note.type === "fact" ? name === fact : log !== undefined && text.includes(log);
+      if (isAnnounced && replicas.includes(env.id)) elect(env.id);
+    }
+    // The program's own term numbers are unknown, so number the elections.
+    const termLed = (): number | null => (elected.includes(env.id) ? elected.lastIndexOf(env.id) : null);
+    return { env: changedEnv(env, { journal }), node: { ...SILENT_NODE, termLed } };
+  }
+
+  moments.frameListener = (from, frame, message) => {
+    const bytes = withoutPool(() => decodePacket(frame))?.bytes as Buffer | undefined;
+    if (bytes === undefined || message === undefined) return;
+    moments.note(from, "sends", gistOf(bytes.toString("latin1")) || "bytes", message);
+    wrote(from, message.receiver?.() ?? "", bytes, message);
+  };
+  return { wrote, stepped, boot };
+}
