@@ -3,7 +3,6 @@ import { CLIENTS, REPLICA_MESSAGE } from "../../engine/contract/program-steps.ts
 import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
-import { gistOf } from "../../engine/text/gist.ts";
 import type { JournalNote, MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Outgoing, StepListener } from "../../engine/world/moments.ts";
 import type { WatchedSystem } from "../effects/watch-effects.ts";
@@ -53,7 +52,6 @@ export function watchLeaders(deployment: Deployment, { kernel, world: { moments 
   moments.frameListener = (from, frame, message) => {
     const bytes = withoutPool(() => decodePacket(frame))?.bytes as Buffer | undefined;
     if (bytes === undefined || message === undefined) return;
-    moments.note(from, "sends", gistOf(bytes.toString("latin1")) || "bytes", message);
     wrote(from, message.receiver?.() ?? "", bytes, message);
   };
   return { wrote, stepped, boot };

@@ -82,7 +82,7 @@ describe.each(files)("%s", (file) => {
     expect(text.split("\n")[0]).toBe("# yaml-language-server: $schema=./scenario.schema.json");
     const { tags } = scenario;
     const subject =
-      tags.includes("dense") || tags.includes("replicas")
+      ["dense", "replicas", "leaders"].some((tag) => tags.includes(tag))
         ? "service"
         : tags.includes("general")
           ? "system"
@@ -126,7 +126,9 @@ describe.each(files)("%s", (file) => {
     const steps = plan.operations.reduce((sum, { f }) => sum + (f === "model" ? MODEL_STEPS : 1), 0);
     const termCount = plan.faults.filter(({ kind }) => kind === "term").length;
     // In the set `replicas`, programs keep each other busy, and operations would take most of the CPU time.
-    expect(steps).toBeGreaterThan(scenario.tags.includes("replicas") || termCount > 0 ? 20 : 60);
+    const stepsMin = scenario.tags.includes("replicas") || termCount > 0 ? 20 : 60;
+    // A simple case creates its operations during the run.
+    expect(steps).toBeGreaterThan(plan.faults.some((fault) => "case" in fault) ? 0 : stepsMin);
     expect(steps).toBeLessThan(150);
     // Where all background work is rarer, a longer run costs no more.
     const periods = ["healthMs", "expiryMs", "repairMs"].map((name) => plan.timing?.[name] ?? 1000);
