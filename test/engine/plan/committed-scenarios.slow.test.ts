@@ -81,12 +81,11 @@ describe.each(files)("%s", (file) => {
     expect(`${scenario.name}.yaml`).toBe(file);
     expect(text.split("\n")[0]).toBe("# yaml-language-server: $schema=./scenario.schema.json");
     const { tags } = scenario;
-    const subject =
-      ["dense", "replicas", "leaders"].some((tag) => tags.includes(tag))
-        ? "service"
-        : tags.includes("general")
-          ? "system"
-          : "cache";
+    const subject = ["dense", "replicas", "leaders"].some((tag) => tags.includes(tag))
+      ? "service"
+      : tags.includes("general")
+        ? "system"
+        : "cache";
     expect(text).toContain(`# What a ${subject} gets wrong: `);
     expect(text).toMatch(/# What to look at: /);
   });
