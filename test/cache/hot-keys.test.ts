@@ -42,7 +42,7 @@ function hotAtEachNode(): number[] {
   });
 }
 
-describe.each(SETUPS)("%s", (_name, options) => {
+describe.each(SETUPS)("the policy %s", (_name, options) => {
   test.each([
     ["memory", false],
     ["a journal", true],

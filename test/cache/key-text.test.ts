@@ -10,7 +10,7 @@ test.each([
   { key: generationKeyOf("users"), text: 'the namespace "users"' },
   { key: tagKeyOf("red"), text: 'the tag "red"' },
   { key: lockKeyOf("job"), text: 'the lock "job"' },
-])("keyText formats an internal key for error messages as $text", ({ key, text }) => {
+])("an internal key is shown in error messages as $text", ({ key, text }) => {
   expect(keyText(key)).toBe(text);
 });
 

@@ -51,7 +51,7 @@ test.each([
   { name: "nothing from before two changes", last: 11, epochs: 4, repeated: [] },
   { name: "what a flush has left", last: 11, epochs: FLUSH_EPOCHS, repeated: RECORDS.slice(1) },
 ])(
-  "unfinishedRecords selects the records that a new leader must append again: $name",
+  "a new leader appends again the records of an unfinished transaction: $name",
   ({ last, epochs, repeated }) => {
     const kit = kitOf();
     const { configuration, commonOwners } = kit.membership;

@@ -70,7 +70,7 @@ test("a leader with a lease serves reads without sending an append", async () =>
   expect([await n1.get("k"), await n1.get("absent"), sent("append")]).toEqual([0, undefined, []]);
 });
 
-test("policyOf parses named parameters such as raft(reads=lease), and invalid ones are rejected", async () => {
+test("a policy name with parameters, such as raft(reads=lease), is parsed, and invalid parameters are rejected", async () => {
   await start(policyOf("Raft(reads = lease, window=2)"));
   expect(() => createCache(policyOf("raft(reads=leese)"))).toThrow(/must be index or lease, got leese/);
   expect(() => policyOf("raft(lease)")).toThrow(/such as multi-paxos\(reads=lease\)/);

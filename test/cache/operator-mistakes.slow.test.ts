@@ -330,7 +330,7 @@ describe("in-memory nodes that restart under new names", () => {
   });
 });
 
-describe("readiness", () => {
+describe("a node's readiness", () => {
   test.each(POLICIES)(
     "is reported exactly when reads succeed, after two of three disks are wiped (%s)",
     async (policy) => {

@@ -201,7 +201,7 @@ function bySorting(
   return (zones.size === 0 ? scored : ranked).slice(0, replication).map(({ node }) => node);
 }
 
-test("ownersOf matches a reference implementation that sorts all nodes", () => {
+test("replica placement matches a reference implementation that sorts all nodes", () => {
   const zoned = fc.record({
     zone: fc.option(fc.constantFrom("a", "b", "c", "d")),
     name: fc.string({ maxLength: 3 }),

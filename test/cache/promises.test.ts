@@ -4,7 +4,7 @@ import { promisesOf } from "../../src/node/guarantees.ts";
 
 const { promises = [] } = policyNamed("abd") ?? {};
 
-test("promisesOf removes the guarantees that eviction or near caching break, and adds none", () => {
+test("enabling eviction or near caching removes the guarantees that it breaks, and adds none", () => {
   expect(promisesOf(promises, {})).toEqual(promises);
   const evicting = promisesOf(promises, { eviction: "lru" });
   const near = promisesOf(promises, { nearCopies: {} });

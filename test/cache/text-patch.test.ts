@@ -49,7 +49,7 @@ test("applying a thousand patches in order gives the final text", () => {
   expect(patched(BASES.distinct, patches) === text).toBe(true);
 });
 
-test("patchBetween returns null for unrelated texts, and patched returns null for too short a base", () => {
+test("no text patch is made between unrelated texts, and applying one to too short a base returns null", () => {
   expect(patchBetween(BASES.distinct, BASES.repetitive)).toBeNull();
   expect(patched("abc", [[[1, 3]]])).toBeNull();
 });

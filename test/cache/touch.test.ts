@@ -6,7 +6,7 @@ import { type Cluster, createCluster } from "./cluster.ts";
 let cluster: Cluster;
 afterEach(() => cluster.stop());
 
-describe.each(soundPolicies)("touch, with %s", (name) => {
+describe.each(soundPolicies)("extending a TTL with touch, with %s", (name) => {
   function start(): Cache {
     cluster = createCluster(3, { latencyMs: 10, policy: policyNamed(name) });
     return cluster.node("n1");

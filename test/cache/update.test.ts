@@ -14,7 +14,7 @@ function settled<T>(work: Promise<T>): Promise<T> {
   return cluster.await(work);
 }
 
-describe("update", () => {
+describe("cache.update", () => {
   test("loses no concurrent update from any node, and returns each caller's own result", async () => {
     start();
     const options = { deadlineMs: 30_000 };

@@ -38,7 +38,7 @@ const version: fc.Arbitrary<Version> = fc.record(
 
 const reason = fc.constantFrom("touch" as const, "fill" as const);
 
-describe("versions", () => {
+describe("record versions", () => {
   test("are totally ordered", () => {
     fc.assert(
       fc.property(version, version, version, (a, b, c) => {

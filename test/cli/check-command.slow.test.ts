@@ -15,7 +15,7 @@ const WRONG = log("0 :invoke :write 1", "0 :ok :write 1", "1 :invoke :read nil",
 const TWICE = RIGHT + log("0 :invoke :write 1", "0 :ok :write 1");
 
 describe("cache-sim check", () => {
-  test("reports a linearizable history, the method used, and the guessed format and model", async () => {
+  test("reports a linearizable history, with the method used and the inferred format and data type", async () => {
     const cwd = emptyFolder();
     writeFileSync(join(cwd, "h.log"), RIGHT);
     const { code, stdout, stderr } = await cli(["check", "h.log"], { cwd });

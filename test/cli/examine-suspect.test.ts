@@ -22,7 +22,7 @@ function examine(base: Fails, change: Fails, timeMsMax = 0): Promise<string | nu
 
 const [never, always]: [Fails, Fails] = [() => false, () => true];
 
-test("a code change is blamed for a new bug if 100 of 200 variations of a plan fail with it and none without it", async () => {
+test("a code change is blamed for a new bug if many mutations of a failing plan fail with it and none without it", async () => {
   expect(await examine(never, (number) => number % 2 === 0)).toBe(
     "seed 1 shows a new bug: of 200 variations of its shrunk plan, 100 fail with the change and none on the base",
   );

@@ -73,7 +73,7 @@ describe("explore exits with 2 and runs nothing", () => {
   });
 });
 
-describe("explore", () => {
+describe("the explore command", () => {
   test("prints two policy comparisons of the same name one after the other", async () => {
     const cwd = folderWith({ "small.yaml": SMALL, "other.yaml": SMALL });
     const { code, stdout } = await cli(["explore", "small.yaml", "other.yaml"], { cwd });

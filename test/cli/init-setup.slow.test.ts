@@ -21,7 +21,7 @@ const notes = (work: string): string => `require("http").createServer(async (q, 
   try { ${work}; r.end("{}"); } catch { r.writeHead(500).end(); }
 }).listen(80);`;
 
-test("readProject tolerates missing files that Compose and the Dockerfile refer to", () => {
+test("init tolerates missing files that Compose and the Dockerfile refer to", () => {
   const root = projectOf({
     "package.json": { name: "shop" },
     "server.js": "",
@@ -45,7 +45,7 @@ secrets: { key: { file: ./gone/key } }`,
 test.each([
   ["Makefile", "NODE ?= node\nrun: lint\n\t@$(NODE) \\\n\t  lib/run.js\nlint:\n\teslint ."],
   ["pm2.config.js", 'module.exports = { apps: [{ script: "./lib/run.js" }] };'],
-])("readProject finds the program's entry point in %s", (name, text) => {
+])("init finds the program's entry point in %s", (name, text) => {
   const root = projectOf({ "package.json": { name: "shop" }, "lib/run.js": "", [name]: text });
   expect(readProject(root).draft.apps[0].launch.program).toBe(join(root, "lib/run.js"));
 });

@@ -24,7 +24,7 @@ const PROJECT = {
     export const machines = { a: sim.mongodb(), b: sim.postgres({ server: "installed" }) };`,
 };
 
-describe("doctor", () => {
+describe("the doctor command", () => {
   async function doctor(platform: string, programs: Record<string, string>) {
     const cwd = folderOf({ ...PROJECT, ...programs });
     const args = ["doctor", "--system", "shop.sim.ts", "--json"];

@@ -2,7 +2,7 @@ import { describe, expect, test } from "vitest";
 import { cli } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 
-describe("validate", () => {
+describe("the validate command", () => {
   test.runIf(isFull)(
     "prints published results beside simulated ones, and exits with 0 when all agree",
     async () => {

@@ -124,7 +124,7 @@ describe("a policy that needs its disk, and acknowledges a write before the sync
   });
 });
 
-test("drawPlan matches cache-sim plan for a policy file that does not support disk loss", async () => {
+test("the library and `cache-sim plan` generate the same plan for a policy file that does not support disk loss", async () => {
   writePolicy("keeps-disk.mjs", {}, { supports: { diskLoss: false } });
   const policy = join(cwd, "keeps-disk.mjs");
   const { stdout } = await cli(["plan", "protocol-crashes", "--policy", policy, "--seed", "15"], { cwd });

@@ -69,7 +69,7 @@ test("the SMTP server keeps a mail if its reply is lost, but never after an erro
   );
 });
 
-test("findPackages lists all missing packages in one npm install command", () => {
+test("all missing packages are listed in one npm install command", () => {
   expect(() => findPackages("it", import.meta.url, ["@no/such@4", "smtp-server@3", "nor-this"])).toThrow(
     "it is not installed: npm install --save-dev @no/such@4 nor-this",
   );

@@ -51,7 +51,7 @@ const cutOff: Readonly<Record<string, (plan: Plan, lengthMs: number) => Promise<
 const pairs = sampledPairs(75);
 
 // A run has the same hash whatever ran before it in the same thread, and however that ended.
-describe.each(pairs)("$scenario $policy", (pair) => {
+describe.each(pairs)("a run of $scenario under $policy", (pair) => {
   const plan = planFor(pair);
   const neighbour = planFor(pairs.at(pairs.indexOf(pair) - 1) as Pair);
 

@@ -202,7 +202,7 @@ function scenariosOf(steps: readonly Step[]): string[] {
   });
 }
 
-describe.each(pages)("%s", (page) => {
+describe.each(pages)("the documentation page %s", (page) => {
   const steps = stepsOf(page);
   const cwd = newProject();
   addReaderFiles(cwd, page);

@@ -123,7 +123,7 @@ describe("a known secret", () => {
   });
 });
 
-test("isSetting accepts only variables that are clearly not secrets", () => {
+test("an environment variable counts as a harmless setting only if it is clearly not a secret", () => {
   const settings = {
     PORT: "3000",
     NODE_ENV: "development",

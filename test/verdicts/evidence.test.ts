@@ -240,7 +240,7 @@ test("of two faults at the same crash point, only the one that crashed a machine
   expect(evidence?.faults?.happened).toBe(1);
 });
 
-describe("replicas-converge under a policy with its own storage", () => {
+describe("the convergence check, under a policy with its own storage,", () => {
   /** @param shared true if all nodes use one map, which is perfect replication */
   function ownStorage(shared: boolean, show?: (value: string, node: string) => unknown): Policy {
     const common = new Map<string, string>();

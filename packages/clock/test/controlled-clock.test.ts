@@ -180,7 +180,7 @@ describe("advancing a controlled clock", () => {
   });
 });
 
-describe("tick", () => {
+describe("the controlled clock's tick()", () => {
   it("fires the remaining due timer on the next call, if an emit hook threw during the previous one", () => {
     let throwsLeft = 1;
     const clock = createControlledClock({
@@ -270,7 +270,7 @@ describe("jumpWallTime", () => {
   });
 });
 
-describe("flush", () => {
+describe("the controlled clock's flush()", () => {
   it("waits for a chain of 10,000 promise callbacks", async () => {
     const clock = createControlledClock();
     let links = 0;

@@ -189,7 +189,7 @@ describe("a nested run", () => {
   });
 });
 
-describe("all", () => {
+describe("the all() combinator", () => {
   it("runs effects concurrently and returns their values in input order", async () => {
     const clock = createControlledClock(0);
     const run = all([30, 10, 20].map((ms) => sleep(ms).map(() => ms))).run({ clock });
@@ -231,7 +231,7 @@ describe("all", () => {
   });
 });
 
-describe("race", () => {
+describe("the race() combinator", () => {
   it("returns the first result and interrupts the losers", async () => {
     const clock = createControlledClock(0);
     const steps: string[] = [];

@@ -84,7 +84,7 @@ describe("an effect", () => {
   });
 });
 
-describe("run", () => {
+describe("an effect's run()", () => {
   it("resolves with the value", async () => {
     expect(await succeed(42).run()).toBe(42);
   });

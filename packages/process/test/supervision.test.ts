@@ -242,7 +242,7 @@ describe("one-for-one supervision", () => {
   });
 });
 
-describe("stop", () => {
+describe("stopping a process", () => {
   it("finishes the current message, drops queued messages and rejects pending asks", async () => {
     const { supervisor, clock, events } = createHarness();
     const gate = createGate();

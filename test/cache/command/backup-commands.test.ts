@@ -130,7 +130,7 @@ describe("backup and restore", () => {
   });
 });
 
-describe("recover", () => {
+describe("the recover command", () => {
   const recover = (journal: string, isConfirmed = true) =>
     runRecover({ journal }, { isConfirmed, print: ignore });
 

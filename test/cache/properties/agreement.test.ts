@@ -144,7 +144,7 @@ test("at most one configuration is decided per epoch, despite lost and reordered
   expect(contestedRuns).toBeGreaterThan(5);
 });
 
-test("mustPropose returns the configuration accepted under the highest ballot, or else its own", () => {
+test("a membership proposer picks the configuration accepted under the highest ballot, or else its own", () => {
   const ballot = (counter: number): Ballot => ({ counter, node: "p0", incarnation: 1 });
   const accepted = { ballot: ballot(3), configuration: wishOf(1) };
   const promises: Votes[] = [
@@ -156,7 +156,7 @@ test("mustPropose returns the configuration accepted under the highest ballot, o
   expect(mustPropose(promises.slice(0, 1), wishOf(0))).toEqual(wishOf(0));
 });
 
-test("voteOn rejects a ballot below its promise, and a repeated request changes nothing", () => {
+test("a membership voter rejects a ballot below the one it promised, and a repeated request changes nothing", () => {
   const low: Ballot = { counter: 1, node: "p0", incarnation: 1 };
   const high: Ballot = { counter: 1, node: "p1", incarnation: 1 };
   const { votes } = voteOn(NO_VOTES, high, null);

@@ -203,7 +203,7 @@ test("RecordMap behaves like an Immutable.js Map", () => {
   for (const use of uses) expect(use(map)).toEqual(use(plain));
 });
 
-test("createReplicaSets returns the same nodes as the placement's ownersOf", () => {
+test("the cached replica sets contain the same nodes as the placement algorithm gives", () => {
   const group = fc.subarray(
     Array.from({ length: 20 }, (_, index) => `n${index}`),
     { minLength: 3 },

@@ -27,7 +27,7 @@ test.each([
   ["006120", 4],
   ["0061e0", 10],
   ["0061e001", 11],
-])("unpackLzf rejects input that ends inside a back-reference: %s", (packed, length) => {
+])("LZF decompression rejects input that ends inside a back-reference: %s", (packed, length) => {
   expect(unpackLzf(bytes(packed), length)).toBeNull();
 });
 

@@ -5,14 +5,14 @@ import { message } from "../wire-samples.ts";
 import { testProperty } from "../../support/property.ts";
 
 testProperty([fc.noShrink(message)])(
-  "describeCacheEvent never gives a fallback or malformed text for the cache's own messages",
+  "every cache message has a proper description in a trace, never a fallback or malformed text",
   (sample) => {
     const words = describeCacheEvent({ kind: "message", data: sample });
     expect(words ?? "").not.toMatch(/^a message "|\bundefined\b|\[object/);
   },
 );
 
-test("describeCacheEvent names an unknown message by its type, even a type such as constructor", () => {
+test('a trace describes an unknown message by its type, even a type such as "constructor"', () => {
   expect(describeCacheEvent({ kind: "message", data: { type: "gossip" } })).toBe('a message "gossip"');
   expect(describeCacheEvent({ kind: "message", data: { type: "constructor" } })).toBe(
     'a message "constructor"',

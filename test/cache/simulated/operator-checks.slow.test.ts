@@ -74,7 +74,7 @@ const fullDisk: Plan = {
   phases: { healMs: 14_000, settleMs: 14_500, endMs: 15_000 },
 };
 
-describe("the invariant honest-readiness", () => {
+describe("the check that nodes report their readiness truthfully", () => {
   test.each(["multi-paxos", "chain"])(
     "catches a node of %s that reports ready although all its operations fail",
     async (policy) => {
@@ -110,7 +110,7 @@ describe("the invariant honest-readiness", () => {
   });
 });
 
-describe("the invariant no-silent-failure", () => {
+describe("the check for unreported failures", () => {
   const invariants = ["no-silent-failure"];
   const withoutEvents = openedBy((options) => openCache({ ...options, onEvent() {} }));
   const withFrozenMetrics = openedBy(async (options) => {
@@ -134,7 +134,7 @@ describe("the invariant no-silent-failure", () => {
   });
 });
 
-describe("the invariant rejections-have-causes", () => {
+describe("the check that rejected writes have a cause", () => {
   const invariants = ["rejections-have-causes"];
   const expiring = regression("expired-keys-fill-the-cache");
 
@@ -166,7 +166,7 @@ describe("the invariant rejections-have-causes", () => {
   });
 });
 
-describe("the invariant no-outdated-hit", () => {
+describe("the check for outdated hits after log damage", () => {
   test("catches a single server that trusts its log up to the damaged entry", async () => {
     const trustsPrefix = withDisk((disk) => ({
       async read(offset, bytesMax) {

@@ -79,7 +79,7 @@ describe("abd, where values expire by monotonic clocks", () => {
   });
 });
 
-describe("runs of the scenario clock-jump-relative", () => {
+describe("runs with relative TTLs and wall clock jumps", () => {
   const scenario = loadedScenario("clock-jump-relative");
   const plans = Array.from({ length: 4 }, (_, seed) =>
     drawPlan(scenario, {

@@ -124,7 +124,7 @@ describe("a policy file that cannot be used", () => {
   });
 });
 
-test("subjectPath makes a policy file's path relative, and leaves a built-in name unchanged", () => {
+test("a policy file's path is made relative, and a built-in policy name stays unchanged", () => {
   expect(subjectPath("abd", "/home/me")).toBe("abd");
   expect(subjectPath("mine.ts", "/home/me")).toBe("./mine.ts");
   expect(subjectPath("/home/me/a/mine.ts", "/home/me")).toBe("./a/mine.ts");

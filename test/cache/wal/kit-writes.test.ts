@@ -90,28 +90,31 @@ const MOMENTS: Record<string, (disk: FakeDisk, step: Step) => Promise<unknown>> 
   },
 };
 
-describe.each(Object.entries(WRITES))("kit.%s", (_name, { write, read, expected }) => {
-  test.each(Object.entries(MOMENTS))(
-    "called %s survives a power loss once its callback reports it as kept",
-    async (_when, run) => {
-      const first = new FakeDisk();
-      const { kit: earlier } = await open(first);
-      await new Promise((resolve) => earlier.log.append([1, 2], resolve));
-      const disk = first.afterCrash(1);
-      const reports: { end: unknown; disk: FakeDisk }[] = [];
-      const writes: Promise<unknown>[] = [];
-      await run(disk, (kit) => {
-        writes.push(
-          new Promise((done) => write(kit, (end) => done(reports.push({ end, disk: disk.afterCrash(1) })))),
-        );
-        return writes[0];
-      });
-      await Promise.all(writes);
-      const report = defined(reports[0]);
-      expect([report.end, read(await afterPowerLoss(report.disk))]).toEqual(["kept", expected]);
-    },
-  );
-});
+describe.each(Object.entries(WRITES))(
+  "a policy's durable write kit.%s",
+  (_name, { write, read, expected }) => {
+    test.each(Object.entries(MOMENTS))(
+      "called %s survives a power loss once its callback reports it as kept",
+      async (_when, run) => {
+        const first = new FakeDisk();
+        const { kit: earlier } = await open(first);
+        await new Promise((resolve) => earlier.log.append([1, 2], resolve));
+        const disk = first.afterCrash(1);
+        const reports: { end: unknown; disk: FakeDisk }[] = [];
+        const writes: Promise<unknown>[] = [];
+        await run(disk, (kit) => {
+          writes.push(
+            new Promise((done) => write(kit, (end) => done(reports.push({ end, disk: disk.afterCrash(1) })))),
+          );
+          return writes[0];
+        });
+        await Promise.all(writes);
+        const report = defined(reports[0]);
+        expect([report.end, read(await afterPowerLoss(report.disk))]).toEqual(["kept", expected]);
+      },
+    );
+  },
+);
 
 test.each(["done", "disk-failed"] as const)(
   "saving a, b and then a again is not confirmed while a crash could still leave b on disk (%s)",

@@ -54,7 +54,7 @@ async function read(bytes: Uint8Array, bytesPerRead?: number) {
   return { ...found, records: new Map([...found.records].sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
 
-describe("readLog", () => {
+describe("reading the write-ahead log", () => {
   test("returns the status none for an empty log", async () => {
     expect(await read(new Uint8Array(0))).toEqual({
       status: "none",

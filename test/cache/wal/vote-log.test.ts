@@ -30,7 +30,7 @@ test.each([
   { node: "n2", incarnation: 1, sign: 404_059_578_877_220 },
   { node: "n1", incarnation: 2, sign: 3_672_566_514_039_181 },
 ])(
-  "signOf gives a record by $node, incarnation $incarnation, the same fingerprint as existing log files contain",
+  "a record by $node, incarnation $incarnation, gets the same fingerprint as existing log files contain",
   ({ sign, ...author }) => {
     expect(signOf({ ...recordOf("k", 7), version: { counter: 7, ...author } })).toBe(sign);
   },

@@ -102,7 +102,7 @@ test("a long message body is abbreviated to its top-level fields", () => {
   );
 });
 
-test("briefData shows a list of large objects as its length", () => {
+test("a list of large objects in a message is abbreviated to its length", () => {
   const log = Array.from({ length: 8 }, () => ({ value: "x".repeat(30) }));
   expect(briefData({ log, view: 2 })).toBe("{log=[8 items] view=2}");
 });

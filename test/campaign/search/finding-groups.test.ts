@@ -35,7 +35,7 @@ function finding(parts: Partial<Finding>): Finding {
 
 const own = "./mine.ts";
 
-describe("groupFindings", () => {
+describe("grouping findings", () => {
   const violation = (count: number): Violation => ({
     invariant: "linearizable",
     key: "k",
@@ -114,7 +114,7 @@ describe("groupFindings", () => {
   });
 });
 
-describe("the identity that matches a finding with a baseline", () => {
+describe("the key that matches a finding to a baseline entry", () => {
   test("depends on the counterexample's operations, so that an already reported failure hides no new one", () => {
     expect(findingIdentity(finding({ shape: ["set ok"] }))).not.toBe(findingIdentity(finding({})));
   });

@@ -93,7 +93,7 @@ test.each([
   ["a new fingerprint often", row(20, [lost(5), lost(5, stale)]), row(20, [lost(10)]), "known,absent"],
   ["a new fingerprint in the only seed", row(1, [lost(1, stale)]), row(1, [lost(1)]), "absent"],
 ])(
-  "judgeFailures calls a failure known, worse or new by comparing its rate with the baseline's: %s",
+  "a failure is classed as pre-existing, worse or new by comparing its rate with the baseline's: %s",
   (_, now, before, verdict) => {
     expect(verdicts([now], [before])).toBe(verdict);
   },

@@ -55,7 +55,7 @@ test("scenarios of equal weight get the same time, however long their runs take"
   expect(one / other).toBeLessThan(1.25);
 });
 
-test("a job's share of time is proportional to its scenario's weight", () => {
+test("a scenario's share of a campaign's time is proportional to its weight", () => {
   const heavy: Toy = { ...finished, weight: 4 };
   const [one = 0, other = 0] = shareOut([finished, heavy], 600_000);
   expect(other / one).toBeGreaterThan(3.5);
@@ -67,7 +67,7 @@ test("a heavily weighted scenario gets more runs than a light one, even if only 
   expect(other).toBeGreaterThan(3 * one);
 });
 
-test("every job gets one run before any job gets a second", () => {
+test("every scenario in a campaign gets one run before any gets a second", () => {
   const slow: Toy = { ...finished, msPerSeed: 300 };
   const times = shareOut(
     Array.from({ length: 20 }, () => slow),
@@ -76,7 +76,7 @@ test("every job gets one run before any job gets a second", () => {
   expect(times).toEqual(Array.from({ length: 20 }, () => 300));
 });
 
-test("a job that starts finding new coverage after 1,000 seeds gets more time than one that finds none", () => {
+test("a scenario that starts finding new coverage late gets more time than one that finds none", () => {
   const late: Toy = { msPerSeed: 20, shown: (seeds) => 50 + Math.max(0, seeds - 1000) / 50 };
   const [wasted = 0, used = 0] = shareOut([finished, late], 1_200_000);
   expect(used).toBeGreaterThan(4 * wasted);
@@ -89,7 +89,7 @@ test("a scenario with slow runs gets no more than its share of time, even in the
   expect(Math.min(...others)).toBeGreaterThan(4000);
 });
 
-test("the job with the highest weight runs first", () => {
+test("the scenario with the highest weight runs first", () => {
   expect(shareOut([finished, { ...finished, weight: 2 }], 1)).toEqual([0, 20]);
 });
 
@@ -101,7 +101,7 @@ test("a scenario that is guaranteed a first turn runs once even if a much heavie
   expect([early, late]).toEqual([20, 0]);
 });
 
-test("each job gets each of its seeds once, in their order, and then the schedule ends", () => {
+test("each scheduled scenario gets each of its seeds once, in order, and then the schedule ends", () => {
   const schedule = createSchedule([{ weight: 1 }, { weight: 7 }], sameSeeds({ first: 11, last: 310 }));
   const taken: number[][] = [[], []];
   for (let { value } = schedule.next(); value !== undefined; { value } = schedule.next()) {

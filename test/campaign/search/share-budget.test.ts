@@ -28,7 +28,7 @@ function seedsAfter(budgetMs: number, bound: string): number[] {
   return counts;
 }
 
-test("a job with a p99 limit runs all its 100 seeds when time allows, while other jobs still get some", () => {
+test("a scenario with a p99 limit runs all its seeds when time allows, while other scenarios still get some", () => {
   const [one = 0, other = 0, bounded] = seedsAfter(1200, "read-p99 < 5ms");
   expect(bounded).toBe(100);
   expect(Math.min(one, other)).toBeGreaterThan(5);

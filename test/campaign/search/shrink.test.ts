@@ -89,7 +89,7 @@ describe("the fingerprint of a violation", () => {
   });
 });
 
-test("rounderNumbers gives values closer to zero with the same sign, roundest first", () => {
+test("shrinking a number tries values closer to zero with the same sign, roundest first", () => {
   expect(rounderNumbers(237.5).slice(0, 4)).toEqual([0, 200, 230, 235]);
   expect(rounderNumbers(-30.25)).toEqual([0, -30, -30.2]);
   expect(rounderNumbers(0)).toEqual([]);

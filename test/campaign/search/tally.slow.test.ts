@@ -76,7 +76,7 @@ function mergeAll(tallies: readonly JobTally[]): JobTally {
   return tallies.reduce(mergeTallies, emptyTally);
 }
 
-describe("a tally", () => {
+describe("the summed results of many runs", () => {
   test("is byte-identical for any order and grouping of seeds", () => {
     fc.assert(
       fc.property(results, fc.infiniteStream(fc.nat(1000)), (list, numbers) => {

@@ -26,7 +26,7 @@ function onlyIn<Part extends object>(parts: readonly Part[], others: readonly Pa
   return parts.filter((part) => !known.has(textOf(part)));
 }
 
-test("a plan variation is valid, and keeps the cluster, network and timing settings", () => {
+test("a mutated test plan is valid, and keeps the cluster, network and timing settings", () => {
   for (const { plan, varied } of pairs) {
     expect(checkPlan(varied, namesOf(registry))).toEqual([]);
     const worldOf = ({ cluster, network, timing, thresholds, changes }: Plan) => [

@@ -31,7 +31,7 @@ function files(): string[] {
   return existsSync(folder) ? readdirSync(folder) : [];
 }
 
-describe("checkScenario", () => {
+describe("running a scenario from a unit test", () => {
   test("passes and writes no files when no seed violates a guarantee", async () => {
     expect(await checkScenario(registry, folder, "calm", { policy: "abd", seeds: 2 })).toBeNull();
     // It breaks what it does not promise.

@@ -77,7 +77,7 @@ test("a system without its own workload receives the cache's get, set and delete
   expect(plan.operations).toEqual(drawPlan("calm", { system: cacheSystem, hooks: undefined }).operations);
 });
 
-test("drawPlan uses the operations that a system's workload lists", async () => {
+test("a generated test plan uses the operations that a system's workload lists", async () => {
   const workload = {
     operations: [{ f: "add", weight: 1, input: () => 2 }],
     isKeyed: false,

@@ -47,7 +47,7 @@ const small = {
   phases: { safety: "2s", settle: "1s", audit: "2s" },
 };
 
-test("drawPlan with a scenario name and a policy gives the same failing plan as a campaign", async () => {
+test("generating a test plan from a scenario name, policy and seed gives the same plan as a campaign", async () => {
   const { violations, plan } = await run(drawPlan("partition-heal", { policy: "naive", seed: 17 }));
   expect(violations.map(({ invariant }) => invariant)).toContain("linearizable");
   const scenario = readScenario(join(root, "scenarios/partition-heal.yaml"));
@@ -57,7 +57,7 @@ test("drawPlan with a scenario name and a policy gives the same failing plan as 
   expect(drawPlan(scenario, { policy: "naive", seed: 17 })).toEqual(plan);
 });
 
-test("drawPlan accepts an inline scenario, with defaults for system, policy, seed and invariants", async () => {
+test("a test plan can be generated from an inline scenario, with defaults for system, policy, seed and invariants", async () => {
   const plan = drawPlan(small);
   expect(plan).toMatchObject({ system: "cache", policy: "abd", seed: 1 });
   expect(plan.invariants).toEqual(usualNames(invariants));
@@ -69,7 +69,7 @@ test("drawPlan accepts an inline scenario, with defaults for system, policy, see
   });
 });
 
-test("drawPlan and run still accept their earlier argument forms", async () => {
+test("the plan generator and run() still accept their arguments in the forms of earlier releases", async () => {
   const known = { policies: ["abd"], invariants: ["linearizable"] };
   const scenario = loadScenario(JSON.stringify(small), "small.json", known);
   if (!scenario.ok) throw new Error("not a scenario");
@@ -142,7 +142,7 @@ test("htmlPage marks a violation as expected according to custom systems and inv
   ]);
 });
 
-test("drawPlan and run accept a custom invariant object", async () => {
+test("a custom invariant object can be added to a generated test plan, and is checked in its run", async () => {
   const plan = drawPlan(small, { invariants: [neverHolds] });
   expect(plan.invariants).toEqual(["never-holds"]);
   expect((await run(plan, { invariants: [neverHolds] })).violations).toHaveLength(1);

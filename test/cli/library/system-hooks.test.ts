@@ -74,7 +74,7 @@ test("the failure report of a custom system lists its machines' crashes", async 
   expect(reporterOf(replayed)?.findingStory(replayed, violation).steps.join()).toMatch(/crash/i);
 });
 
-test("planSchema, loadPlan and run all reject a plan whose trials.readyMs is not a number", async () => {
+test("a test plan whose service readiness time is not a number is rejected when validated, loaded or run", async () => {
   const wrong = { ...plan, trials: { ...trials, readyMs: "soon" as never } };
   expect(planSchema.safeParse(wrong).error?.issues).toMatchObject([{ path: ["trials", "readyMs"] }]);
   expect(JSON.stringify(loadPlan(JSON.stringify(wrong), "plan", {}))).toContain("trials.readyMs");

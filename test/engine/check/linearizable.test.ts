@@ -292,7 +292,7 @@ describe("expiry", () => {
   });
 });
 
-describe("the misses option", () => {
+describe("how the checker treats cache misses", () => {
   const lost = ["c1 set a 0..1", "c2 get - 2..3"];
   const cameBack = [...lost, "c2 get a 4..5"];
 

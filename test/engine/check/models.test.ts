@@ -133,7 +133,7 @@ test("every data type that the history checker supports has test cases in this f
   expect(Object.keys(cases).toSorted()).toEqual(models.map(({ name }) => name).toSorted());
 });
 
-describe.each(Object.entries(cases))("the %s model", (model, { right, wrong }) => {
+describe.each(Object.entries(cases))("the checker for the data type %s", (model, { right, wrong }) => {
   test.each(right)("accepts the history that begins %s, %s, %s as linearizable", (...lines) => {
     expect(check(model, lines).verdict).toBe("linearizable");
   });
@@ -169,7 +169,7 @@ test.each([
   ["counter", 'add "a"', "a counter counts numbers"],
   ["set", "read -> 1", "a set is read as a list"],
   ["set", "contains 1 -> 5", "contains answers true or false"],
-])("the %s model rejects the malformed operation %s", (model, line, message) => {
+])("the checker for the data type %s rejects the malformed operation %s", (model, line, message) => {
   expect(() => check(model, [line])).toThrow(message);
 });
 
@@ -183,14 +183,17 @@ test.each([
     ["enqueue 1", "enqueue 1", "dequeue -> 1", "dequeue -> 1", "dequeue -> 1"],
     "the dequeue of line 5 returned 1, which had already been dequeued as often as it was enqueued",
   ],
-])("the %s model reports an impossible value without searching: %s", (model, lines, summary) => {
-  const { findings, steps } = check(model, lines);
-  const operations = [{ f: summary.split(" ")[1] }];
-  expect(findings).toMatchObject([{ verdict: "violation", summary, operations }]);
-  expect(steps).toBe(0);
-});
+])(
+  "the checker for the data type %s reports an impossible value without searching: %s",
+  (model, lines, summary) => {
+    const { findings, steps } = check(model, lines);
+    const operations = [{ f: summary.split(" ")[1] }];
+    expect(findings).toMatchObject([{ verdict: "violation", summary, operations }]);
+    expect(steps).toBe(0);
+  },
+);
 
-test("the counter model accepts decimal and floating-point sums of fractions, and no other value", () => {
+test("the counter checker accepts decimal and floating-point sums of fractions, and no other value", () => {
   const verdict = (...lines: readonly string[]) => check("counter", lines).verdict;
   expect(verdict("add 0.1", "add 0.2", "read -> 0.3")).toBe("linearizable");
   expect(verdict("add 0.1", "add 0.2", "read -> 0.30000000000000004")).toBe("linearizable");
@@ -199,7 +202,7 @@ test("the counter model accepts decimal and floating-point sums of fractions, an
   expect(verdict("add 1000", "add 1e-9", "read -> 1000")).toBe("violation");
 });
 
-describe("dialects", () => {
+describe("differences between history formats", () => {
   test("a read of nil means absent in a Jepsen log, and unknown in Knossos EDN", () => {
     const lines = ["write 1", "read -> null", "write 1"];
     expect(check("register", lines, "jepsen").verdict).toBe("violation");
@@ -260,7 +263,7 @@ test.each([
   expect(() => guessed(lines)).toThrow(new RegExp(reason.replaceAll(/[()]/g, "\\$&")));
 });
 
-test("a history that reads a list is guessed as a register if the initial value is a list", () => {
+test("a history whose read returns a list is checked as a register if the initial value is a list", () => {
   expect(guessed(["write 1", "read -> [1]"], [1])).toBe("register");
 });
 
@@ -302,7 +305,10 @@ test("the linearizability check of twelve concurrent appends reaches a verdict w
   expect(verdict(found.slice(1).join(""))).toBe("violation");
 });
 
-test.runIf(isFull)("the kv model checks 20,000 distinct values of one key within the test timeout", () => {
-  const lines = Array.from({ length: 20_000 }, (_, index) => [`put "v${index}"`, `get -> "v${index}"`]);
-  expect(check("kv", lines.flat()).verdict).toBe("linearizable");
-});
+test.runIf(isFull)(
+  "the key-value checker finishes 20,000 distinct values of one key within the test timeout",
+  () => {
+    const lines = Array.from({ length: 20_000 }, (_, index) => [`put "v${index}"`, `get -> "v${index}"`]);
+    expect(check("kv", lines.flat()).verdict).toBe("linearizable");
+  },
+);

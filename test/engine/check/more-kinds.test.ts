@@ -209,7 +209,7 @@ test("a counterexample lists a compareAndSet once, as the client issued it", () 
   expect(violations[0]?.operations).toEqual(operations);
 });
 
-test("recordedRun exports compareAndSet, touch and getOrLoad as read, write and cas", () => {
+test("an exported history expresses compareAndSet, touch and getOrLoad as read, write and cas", () => {
   const { operations } = recordedRun(
     record(
       history(

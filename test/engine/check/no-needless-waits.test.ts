@@ -18,7 +18,7 @@ function runOf(lines: readonly string[], parts: RecordParts = {}, plan: Partial<
   };
 }
 
-describe("the no-needless-waits invariant", () => {
+describe("the check for unnecessarily slow operations", () => {
   const late = (lines: readonly string[], parts?: RecordParts, plan?: Partial<Plan>) =>
     noNeedlessWaits
       .check(runOf(lines, parts, plan))

@@ -124,7 +124,7 @@ describe("the check that operations finish, once the cluster must have recovered
   });
 });
 
-describe("operations-end", () => {
+describe("the check that operations finish", () => {
   test("excuses operations whose machine crashed while they ran", () => {
     const lines = ["c1 get - 100..650? error=deadline", "c2 get - 100..300? error=crashed"];
     expect(check(lines, { crashes: { "n1@1": 300 } })).toEqual([]);
@@ -189,7 +189,7 @@ describe("operations-end", () => {
   });
 });
 
-describe("operations-end, in a plan that retries until success", () => {
+describe("the check that operations finish, when clients retry until success,", () => {
   const run = record(history("c1 get - 6000..6500!", "c1 get - 6500..7000!", "c2 get - 6000..6010"), {
     settleMs: 5000,
     endMs: 10_000,

@@ -48,7 +48,7 @@ test("a history without reads gets a note that it cannot show a violation", asyn
   expect(await check(sequence("acquire"))).toMatchObject({ notes: [] });
 });
 
-describe("results that the guessed model would ignore", () => {
+describe("results that the inferred data type would ignore", () => {
   test.each([
     ["a cas that returned false", ["write 1", "cas [5 6] -> false"], "its type is :fail", "cas-register"],
     ["a lock that was not got", ["acquire", "acquire -> false"], "its type is :fail", "lock"],

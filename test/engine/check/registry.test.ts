@@ -45,7 +45,7 @@ test("the registry lists the expected invariants, each with a one-line summary",
   for (const { summary } of invariants) expect(summary).toMatch(/^[A-Z].{20,120}\.$/);
 });
 
-test("invariantByName finds every invariant, and returns undefined for an unknown name", () => {
+test("every invariant can be looked up by name, and an unknown name gives undefined", () => {
   for (const invariant of invariants) expect(invariantByName(invariant.name)).toBe(invariant);
   expect(invariantByName("unknown")).toBeUndefined();
 });

@@ -17,7 +17,7 @@ function check(lines: readonly string[], machines: readonly MachineEnd[], parts:
     .length;
 }
 
-describe("replication-factor", () => {
+describe("the check of the replication factor", () => {
   test("reports a violation if a replica does not hold an acknowledged write", () => {
     expect(check(["c1 set a 0..1"], all)).toBe(0);
     expect(check(["c1 set a 0..1"], twoOnly)).toBe(1);

@@ -162,7 +162,7 @@ const cases: readonly Case[] = [
   },
 ];
 
-describe.each(cases)("$invariant.name", ({ invariant, broken, kept }) => {
+describe.each(cases)("the check $invariant.name", ({ invariant, broken, kept }) => {
   const check = (operations: History) => invariant.check(record(operations, { settleMs: SETTLE_MS }));
 
   test.each(broken)("finds %s", (lines, certificate) => {

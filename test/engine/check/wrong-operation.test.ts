@@ -25,12 +25,12 @@ test.each([
     "c2#1",
   ],
   ["a read of what is written later", ["c2 get a 0..1", "c1 set a 2..3"], "c2#1"],
-])("wrongOperation picks the offending read for %s", (_, lines, id) => {
+])("a linearizability violation blames the offending read for %s", (_, lines, id) => {
   const violation = defined(violationsOf(linearizable, ...lines)[0]);
   expect(defined(wrongOperation(violation, 0)).id).toBe(id);
 });
 
-test("wrongOperation blames the stale read for a regular-register violation, and no operation for a single-flight one", () => {
+test("a regular-register violation blames the stale read, and a duplicate-load violation blames no operation", () => {
   const violation = defined(violationsOf(regular, ...STALE)[0]);
   expect(defined(wrongOperation(violation, 0)).id).toBe("c2#1");
   expect(wrongOperation({ ...violation, invariant: "single-flight" }, 0)).toBeNull();

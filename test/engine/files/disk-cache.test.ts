@@ -100,7 +100,7 @@ test("the disk cache rewrites a corrupted file at the same path", () => {
   expect([fileWith(["library"], Buffer.from("code")), readFileSync(path, "utf8")]).toEqual([path, "code"]);
 });
 
-test("removeOldest evicts the least recently used entries above the size limit", () => {
+test("the disk cache evicts the least recently used entries above its size limit", () => {
   const folder = emptyCache();
   for (const [index, name] of ["used", "old", "new"].entries()) {
     const before = existsSync(folder) ? filesIn(folder) : [];

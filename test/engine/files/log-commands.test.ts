@@ -47,7 +47,7 @@ test("escaping CI log commands preserves JSON values and binary output", () => {
   expect(printed(GITHUB, bytes)).toEqual(bytes);
 });
 
-test("writeLogCommands writes cache-sim's own annotations unescaped", () => {
+test("cache-sim's own CI annotations are written unescaped", () => {
   const stream = new PassThrough();
   guardStream(stream, GITHUB);
   writeLogCommands(stream, "::error file=a.js::b\n");

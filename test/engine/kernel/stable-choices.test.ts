@@ -42,7 +42,7 @@ function fateOf({ kind, machine, timeUs }: TraceEvent, sentUs: number | undefine
   return null;
 }
 
-describe("random choices", () => {
+describe("the simulator's random choices", () => {
   const full = plan();
 
   testProperty(

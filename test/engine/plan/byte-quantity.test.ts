@@ -88,7 +88,7 @@ test("size and bandwidth ranges need a unit at both ends, and the smaller end fi
   expect(problemOf(sizeRange, "64KB..16KB").suggestion).toBe("16KB..64KB");
 });
 
-test("bytesText formats sizes with the units that scenarios use", () => {
+test("byte sizes are formatted with the units that scenarios use", () => {
   expect([0, 999, 1000, 64_000, 1_500_000, 2_000_000_000].map(bytesText)).toEqual([
     "0B",
     "999B",

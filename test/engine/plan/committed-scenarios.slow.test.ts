@@ -71,7 +71,7 @@ test.each([
   expect([...seen].toSorted()).toEqual(all);
 });
 
-describe.each(files)("%s", (file) => {
+describe.each(files)("the scenario file %s", (file) => {
   const text = readFileSync(join(FOLDER, file), "utf8");
   const loaded = loadScenario(text, file, known);
   if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));

@@ -372,7 +372,7 @@ describe("the rest of a randomly generated test plan stays the same after", () =
   });
 });
 
-test("drawPlan throws for an unknown kind of fault", () => {
+test("generating a test plan throws for an unknown kind of fault", () => {
   const broken = {
     ...scenario(),
     faults: [{ kind: "quake", count: { min: 1, max: 1 }, lasts: { min: 1, max: 1 } }],

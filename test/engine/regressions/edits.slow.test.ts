@@ -129,14 +129,14 @@ test.each([powerCut, timedCrash])(
   },
 );
 
-test("a saved plan that no longer hits its bug after a timing change finds it again through random variations", async () => {
+test("a saved plan that no longer hits its bug after a timing change finds it again through random mutations", async () => {
   const plan = { ...old, policy: policies.slowWrites, regression: { ...old.regression, variations: 100 } };
   expect((await replayRegression(plan, registry)).summary).toMatch(
     /^breaks linearizable again \(variation \d+\)$/,
   );
 });
 
-test("verify runs the saved plan, then the requested variations, then seeds of the scenario", async () => {
+test("verify runs the saved plan, then random mutations of it, then seeds of the scenario", async () => {
   const file = join(folder, "lost.yaml");
   const faults = [
     { kind: "aimed", target: "result", effect: "power-cut", each: "1ms", at: "0s", lasts: "1s" },
@@ -159,7 +159,7 @@ test("verify runs the saved plan, then the requested variations, then seeds of t
 });
 
 test.each(["protocol-laggards", "protocol-terms-members", "protocol-crashes"])(
-  "variations of %s are valid plans that keep the full recovery time",
+  "random mutations of a test plan for %s are valid and keep the full recovery time",
   async (name) => {
     const { job } = await loadJob(`scenarios/${name}.yaml`, { policy: "multi-paxos" }, process);
     const plan = planOf(registry, job, 1);

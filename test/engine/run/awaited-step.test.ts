@@ -114,7 +114,7 @@ test("a fault can be triggered during catch-up, or by a membership state", async
   });
 });
 
-test("faultText describes a fault's trigger", () => {
+test("a fault's description names the message or state that triggers it", () => {
   expect(faultText(crashOf("n2", { sends: ["store-reply", "policy-reply"], number: 3 }))).toBe(
     "crash machine n2 (disk lost, synced data too), once n2 has sent store-reply or policy-reply 3 times, for 300 ms",
   );

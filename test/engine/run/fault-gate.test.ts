@@ -103,7 +103,7 @@ test("a machine stopped by the first step of a rolling restart is started again"
   }
 });
 
-describe("with discovery, removing a machine", () => {
+describe("with node discovery, a planned removal of a machine", () => {
   const crash: Fault = { kind: "crash", startMs: 0, endMs: 100, machine: "n1" };
 
   function cluster(replication = 3) {

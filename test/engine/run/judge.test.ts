@@ -62,7 +62,7 @@ describe("a violation in a run where the policy waived a guarantee midway", () =
   });
 });
 
-test("recordUntil makes writes in progress indeterminate and drops reads in progress", () => {
+test("cutting a history at a given time gives pending writes an unknown outcome and drops pending reads", () => {
   const record = { history: [...history, operation(4, "set", "last", 31, 50)] } as unknown as RunRecord;
   expect(recordUntil(record, 32).history).toMatchObject([
     { id: "c1#1", result: "ok" },

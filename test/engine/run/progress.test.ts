@@ -220,7 +220,7 @@ describe("leftover timers and requests", () => {
   });
 });
 
-describe("the one fault left active while liveness is checked", () => {
+describe("the one fault left active during the progress check", () => {
   const kept = (faults: Fault[], spareCount = 1, mayForget = true) =>
     keptFaultOf(cachePlan({ faults }), MACHINES, spareCount, mayForget);
 

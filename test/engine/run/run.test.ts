@@ -98,7 +98,7 @@ test("ends a fault whose start and end times are equal", async () => {
   expect(record.ownTimeUs("n2", 0, 1_000_000)).toBe(1_000_000);
 });
 
-describe("choices set by hand", () => {
+describe("random choices that a test plan fixes by hand", () => {
   const given = {
     "net/n2>n1/delay c2#1 0": 0.5,
     "net/n1>n2/delay c2#1 0": 0.999,
@@ -133,7 +133,7 @@ describe("choices set by hand", () => {
   });
 });
 
-describe("clients", () => {
+describe("simulated clients", () => {
   test("give up after the deadline plus a grace period, and ignore the late response", async () => {
     const slow = systemThat((env) => async () => {
       await env.clock.sleep(700 as never);

@@ -227,7 +227,7 @@ describe("a slow processor", () => {
   });
 });
 
-test("ownTimeUs excludes the time a machine was paused or busy", async () => {
+test("a machine's own running time excludes the time it was paused or busy", async () => {
   const registry = worldHarness(MACHINES);
   injure(registry, "pause", { startMs: 100, endMs: 200, machine: "n2" });
   injure(registry, "slow-cpu", { startMs: 300, endMs: 500, machine: "n2", costMs: 10 });

@@ -17,7 +17,7 @@ function distance(a: Uint8Array, b: Uint8Array): number {
   );
 }
 
-describe("corruption", () => {
+describe("simulated network corruption", () => {
   test("flips one to three bits in the given share of frames, without changing the sender's buffer", async () => {
     const registry = worldHarness(MACHINES, { corrupt: 0.3 });
     const sent = new TextEncoder().encode(FRAME);

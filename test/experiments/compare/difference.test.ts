@@ -34,7 +34,7 @@ test("comparing two identical runs reports no difference", () => {
   expect(differenceBetween(ending([read]), ending([read]))).toBeNull();
 });
 
-test("differenceBetween names the most important difference of two runs: violations, else responses, else timing, else internals", () => {
+test("comparing two runs reports the most important difference, from violations down to internal events", () => {
   const other: Operation = { ...read, value: null, returnUs: 30 };
   expect(differenceBetween(ending([read]), ending([other], ["linearizable"]))).toEqual({
     kind: "checks",
@@ -61,7 +61,7 @@ test("differenceBetween names the most important difference of two runs: violati
   });
 });
 
-test("differenceBetween reports an operation that occurs in only one of two runs", () => {
+test("comparing two runs reports an operation that occurs in only one of them", () => {
   const second: Operation = { ...read, id: "c1#2" };
   expect(differenceBetween(ending([read, second]), ending([read]))).toMatchObject({
     before: second,

@@ -60,7 +60,7 @@ describe.skipIf(ownDiskProblem() !== null)("a real machine's private disk", () =
   );
 });
 
-test("ownDiskProblem reports why this computer cannot create a private disk", () => {
+test("the reason is reported when this computer cannot create a private disk for a real process", () => {
   const folder = emptyFolder();
   for (const name of ["nsenter", "unshare"]) {
     writeFileSync(join(folder, name), "#!/bin/sh\necho 'Operation not permitted' >&2; [ $1 = --version ]\n");
@@ -73,7 +73,7 @@ test("ownDiskProblem reports why this computer cannot create a private disk", ()
   expect(ownDiskProblem()).toBe("there is no program nsenter");
 });
 
-test("flipBit flips exactly one bit in the most recently written file", async () => {
+test("the bit-rot fault on a real disk flips exactly one bit in the most recently written file", async () => {
   const folder = emptyFolder();
   writeFileSync(join(folder, "empty"), "");
   writeFileSync(join(folder, "log"), Buffer.alloc(100));

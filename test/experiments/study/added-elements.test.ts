@@ -34,7 +34,7 @@ const read = (callUs: number, client: string, value: string): Operation =>
 const write = (callUs: number, client: string, value: string, more = {}): Operation =>
   operation(callUs, client, "set", value, more);
 
-describe("addedToOneKey (counts lost additions to a set stored in one key)", () => {
+describe("counting lost additions to a set stored in one key", () => {
   test("counts no loss when each write builds on the previous value", () => {
     const history = [swap(10, "a", "empty", "x"), swap(20, "b", "x", "y"), read(SETTLE_US, "z", "y")];
     expect(addedToOneKey(history, SETTLE_US)).toEqual({ acknowledged: 2, lost: 0 });

@@ -66,7 +66,7 @@ const judge = (bound: string, ...rest: [Parameters<typeof rowsOf>[1], Parameters
 };
 const eliminations = ({ candidates }: BoundVerdict) => candidates.map(({ eliminatedBy }) => eliminatedBy);
 
-describe("the search for the cheapest policy that meets all bounds", () => {
+describe("the search for the cheapest policy that meets all requirements", () => {
   test("considers only policies whose whole confidence interval meets the bounds", () => {
     const verdict = judge("read-p99 < 20ms", (policy) => about(policy === "abd" ? 15 : 18, 3));
     expect(verdict.cheapest).toBe("abd");
@@ -229,7 +229,7 @@ seeds: 12
   });
 });
 
-describe("dominance between policies", () => {
+describe("ranking one policy as strictly better than another", () => {
   test("ranks a policy with fewer messages as better even if its latency is worse within the noise", () => {
     const report = reportOf("read-p99 < 50ms", (policy) => about(policy === "abd" ? 12.2 : 12.3, 0.4));
     expect(sentences(report).at(-1)).toBe(

@@ -132,7 +132,7 @@ describe("a year with nodes that are down 1% of the time", () => {
   });
 });
 
-describe("capacity", () => {
+describe("CPU capacity in a policy comparison", () => {
   const at = (rate: number, ms: number): object => ({
     network: { latency: { kind: "constant", delay: "100us" } },
     workload: { clients: 30, rate, keys: 500, mix: { get: 1, set: 1 }, begins: "1s" },

@@ -16,14 +16,14 @@ function runWith(missesAt: (second: number) => number, faultSecond = Infinity): 
   return [{ intervalMs: 1000, intervals }];
 }
 
-test("findDrifts reports a cold start as a falling miss ratio", () => {
+test("trend detection reports a cold start as a falling miss ratio", () => {
   const runs = runWith((second) => (second === 0 ? 100 : 1));
   expect(findDrifts(runs, ["hit-ratio", "read-p99"])).toEqual([
     { quantity: "the miss ratio", direction: "falls" },
   ]);
 });
 
-test("findDrifts does not report a trend in the hit ratio for a few early misses", () => {
+test("trend detection reports nothing for a few early misses", () => {
   expect(
     findDrifts(
       runWith((second) => (second < 5 ? 1 : 0)),
@@ -32,7 +32,7 @@ test("findDrifts does not report a trend in the hit ratio for a few early misses
   ).toEqual([]);
 });
 
-test("findDrifts ignores a change that follows a fault or a change of request rate", () => {
+test("trend detection ignores a change that follows a fault or a change of request rate", () => {
   const step = (second: number): number => (second < 20 ? 10 : 50);
   const changes = [{ atMs: 20_000, perSecond: 500, rampMs: 0 }];
   expect(findDrifts(runWith(step), ["origin-load"])).toMatchObject([{ direction: "rises" }]);

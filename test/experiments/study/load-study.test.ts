@@ -33,7 +33,7 @@ function problemsOf(text: string): string[] {
   return loaded.ok ? [] : loaded.problems.map(renderProblem);
 }
 
-describe("loadStudy", () => {
+describe("loading a policy comparison file", () => {
   test("expands the policy grid and all combinations of conditions", () => {
     const loaded = loadStudy(good, "s.yaml", knownNames);
     if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));

@@ -123,7 +123,7 @@ describe("intervals of a sample", () => {
   });
 });
 
-describe("a bound", () => {
+describe("a required limit on a metric", () => {
   test.each([
     ["availability >= 99.9%", 999 / 1000, true],
     ["stale-hits < 1.1%", 11 / 1000, false],

@@ -15,7 +15,7 @@ function withEach(source: string, ...given: unknown[]): Record<string, unknown> 
   return Object.fromEntries(mutants.map(({ number, to }) => [to, load(source, number)(...given)] as const));
 }
 
-describe("instrument", () => {
+describe("instrumenting code for mutation testing", () => {
   test("keeps the code's behaviour when no mutant is enabled", () => {
     const source =
       "export default (a, b) => { let n = 0; if (a < b && !a) n += [a, b].filter(Boolean).length; return n ?? b; }";

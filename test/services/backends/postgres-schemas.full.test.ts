@@ -94,7 +94,7 @@ afterAll(() => control("stop"));
 describe.each([
   ["PGlite", onPGlite],
   ["the installed server", onInstalled],
-])("on %s", (_, load) => {
+])("on the PostgreSQL server %s", (_, load) => {
   // PGlite takes a second to start.
   const every = load === onPGlite ? 5 : 1;
 

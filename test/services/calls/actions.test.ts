@@ -89,7 +89,7 @@ const IN_MYSQL: Row[] = [
 describe.each([
   ["postgres", IN_POSTGRES],
   ["mysql", IN_MYSQL],
-] as const)("%s", (dialect, rows) => {
+] as const)("parsing SQL in the dialect %s", (dialect, rows) => {
   test.each([...IN_BOTH, ...rows])(
     "sqlRequest finds the transaction or write action of %j",
     (sql, action) => {

@@ -64,7 +64,7 @@ describe.each<[string, Write[], string[]]>([
       "call f('x') → skipped after an earlier error",
     ],
   ],
-])("%s", (_name, writes, expected) => {
+])("the protocol decoder for %s", (_name, writes, expected) => {
   test.each([1, 2, 7, Infinity])(
     "decodes the same calls when the stream arrives in chunks of %d bytes",
     (size) => expect(decode(writes, size)).toEqual(expected),
@@ -115,9 +115,12 @@ test.each([
     ["t"],
   ],
   ["delete from t where id = E'\\''", "delete from t where id = ?", [], ["t"]],
-])("sqlRequest normalizes %j and lists the tables that it reads and writes", (sql, kind, reads, writes) => {
-  expect(sqlRequest("postgres", sql, [], new Secrets())).toMatchObject({ kind, access: { reads, writes } });
-});
+])(
+  "the SQL statement %j is normalized, and the tables that it reads and writes are listed",
+  (sql, kind, reads, writes) => {
+    expect(sqlRequest("postgres", sql, [], new Secrets())).toMatchObject({ kind, access: { reads, writes } });
+  },
+);
 
 test.each([
   "insert into refresh_tokens (user_id, value) values ('user12345', $1)",

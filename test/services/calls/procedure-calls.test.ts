@@ -10,7 +10,7 @@ test.each([
   [[{ query: "{ a }" }, { query: "mutation { b }" }], "write"],
   [{ query: "query planning" }, undefined],
   [{ query: { match: "all" } }, undefined],
-])("graphqlAccess classifies the request %j as %s", (body, access) => {
+])("the GraphQL request %j is classified as %s", (body, access) => {
   expect(graphqlAccess(JSON.stringify(body))).toBe(access);
 });
 

@@ -168,7 +168,7 @@ test("routes() rejects a malformed route key", () => {
   expect(() => routes({ "get notes": null })).toThrow('such as "GET /notes/:id", got "get notes"');
 });
 
-test("schemaOf treats keys and strings that only look like its shorthand syntax as literal values", () => {
+test("keys and strings that only resemble the request body shorthand are treated as literal values", () => {
   expect(schemaOf({ $schema: "v1", $optional: true, "done?": "string(x)" })).toEqual({
     type: "object",
     properties: { $schema: { enum: ["v1"] }, $optional: { const: true }, "done?": { enum: ["string(x)"] } },

@@ -188,7 +188,7 @@ test.each([
   ["checks it", (header?: string) => (header === BASIC ? [] : 401), { authorization: BASIC }],
   ["only refuses it otherwise", (header?: string) => (header ? 403 : 401), undefined],
 ])(
-  "findLogin uses Basic authentication only if it succeeds: a service that %s",
+  "init chooses Basic authentication only if it succeeds: a service that %s",
   async (_, answer, expected) => {
     const routes = routesOfTable({ "GET /a": null }, "");
     const leads = { accounts: [{ name: "ann", password: "pw" }], variables: {}, texts: [] };

@@ -50,7 +50,7 @@ test.each([
   ).toEqual([[started, env]]);
 });
 
-test("readProject finds no service if the start script only calls itself", () => {
+test("init finds no service if the start script only calls itself", () => {
   expect(() => readProject(projectOf({ "package.json": { scripts: { start: "npm start" } } }))).toThrow(
     "found no Node.js service",
   );

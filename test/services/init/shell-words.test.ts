@@ -61,7 +61,7 @@ test.each(SCRIPTS)("init and the curl reader find the same arguments as bash in:
   expect(argumentsInCurlReader(script)).toEqual(expected);
 });
 
-describe("values that the script does not determine", () => {
+describe("shell script values that are unknown until run time", () => {
   test("an unset variable is empty for init, and a placeholder for the curl reader", () => {
     expect(argumentsInInit('curl "$UNSET"')).toEqual(argumentsInBash('curl "$UNSET"'));
     expect(argumentsInCurlReader('curl "$UNSET"')).toEqual([expect.stringMatching(/^\d{15}$/)]);

@@ -209,7 +209,7 @@ test.each([
   ['{"from":"left","term":3,"type":"vote"}', "vote"],
   ['{"put":"apple","n":1}', "put n"],
   ["[2026-01-01T00:00:00Z] INFO order c1#7 placed today", "INFO order placed"],
-])('gistOf summarizes the message %s as "%s"', (text, gist) => expect(gistOf(text)).toBe(gist));
+])('the message %s is summarized as "%s"', (text, gist) => expect(gistOf(text)).toBe(gist));
 
 const scenarioWith = (name: string, ...faults: string[]): string =>
   fileOf(

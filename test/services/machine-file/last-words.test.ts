@@ -41,6 +41,6 @@ test.each([
     [out('{"level":"error","message":"no key"}'), out('{"level":"info","message":"bye"}')],
     "no key",
   ],
-])("lastWordsOf extracts the exit reason from output that contains %s", (_, writes, expected) => {
+])("a program's exit reason is extracted from output that contains %s", (_, writes, expected) => {
   expect(lastWordsOf(writes)).toBe(expected);
 });

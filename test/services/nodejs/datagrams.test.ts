@@ -11,7 +11,7 @@ test("a datagram round-trips through encodePacket and decodePacket", () => {
   expect(decodePacket(encodePacket(packet))).toEqual(packet);
 });
 
-test("describePacket shows a datagram's ports and text", () => {
+test("a datagram's description shows its ports and text", () => {
   expect(describePacket(encodePacket(packet))).toEqual({
     type: "datagram",
     from: 50_000,

@@ -30,7 +30,7 @@ test.each([
   [String.raw`\\?\C:\shop\a.js`, "/shop/a.js"],
   [String.raw`\\?\UNC\server\share\a.js`, "/UNC:/server/share/a.js"],
   [String.raw`.\src\a.js`, "./src/a.js"],
-])("fromWindows converts the path %s to %s", (windows, simulated) => {
+])("the Windows path %s is converted to the simulated path %s", (windows, simulated) => {
   expect(fromWindows(windows, String.raw`C:\shop`)).toBe(simulated);
 });
 
@@ -63,7 +63,7 @@ test("only allowlisted files in sim/services import node:path directly", () => {
   ]);
 });
 
-test.runIf(process.arch === "x64")("linuxConstants matches the constants of Node.js on Linux", () => {
+test.runIf(process.arch === "x64")("the simulated OS constants match those of Node.js on Linux", () => {
   const { files, ...others } = linuxConstants();
   const { errno, signals, dlopen } = os.constants;
   expect(others).toEqual({ errno, signals, dlopen });
@@ -71,7 +71,7 @@ test.runIf(process.arch === "x64")("linuxConstants matches the constants of Node
   expect(fs.constants).toMatchObject(files);
 });
 
-test("portablePath round-trips through hostPath, and fromHere prints it relative to the cwd", () => {
+test("a host path round-trips through its machine-independent form, and is printed relative to the working directory", () => {
   const [own, hoisted] = [join(process.cwd(), "src/a.js"), join(process.cwd(), "../node_modules/b.js")];
   expect(portablePath(own)).toBe("/@app/src/a.js");
   expect([own, hoisted].map((path) => hostPath(portablePath(path)))).toEqual([own, hoisted]);
@@ -80,21 +80,21 @@ test("portablePath round-trips through hostPath, and fromHere prints it relative
   );
 });
 
-test("fromHere strips the cwd from paths, but not from names that merely contain it", () => {
+test("the working directory is stripped from paths in output, but not from names that merely contain it", () => {
   const cwd = process.cwd();
   expect(fromHere(`in ${cwd}, and ${cwd}/a.js`)).toBe("in ., and a.js");
   const others = `${cwd}-2/a.js ${cwd}.bak /api${cwd}/a /@apple/a /@app`;
   expect(fromHere(others)).toBe(others);
 });
 
-test("fromHere leaves the npm scope @app unchanged", () => {
+test("making paths in output relative leaves the npm scope @app unchanged", () => {
   expect(fromHere("at /@app/node_modules/@app/db/a.js:1:2, from ./@app/b.js")).toBe(
     "at node_modules/@app/db/a.js:1:2, from ./@app/b.js",
   );
 });
 
 test.each(["\u001b[32m", String.raw`\u001b[1;32m`, String.raw`in\n`])(
-  "fromHere makes an absolute path relative even if it directly follows the escape sequence %j",
+  "an absolute path in output is made relative even directly after the escape sequence %j",
   (before) => {
     for (const folder of [process.cwd(), "/@app"])
       expect(fromHere(`${before}${folder}/a.js`)).toBe(`${before}a.js`);
@@ -130,12 +130,12 @@ test.each([
     MAC,
     "/linux-x64/node_modules/a/napi-v6-darwin-unknown-arm64/a.node",
   ],
-] as const)("namesForHost maps the Linux addon %s to its name on %o", (asked, computer, installed) => {
+] as const)("the Linux native addon %s is mapped to its name on %o", (asked, computer, installed) => {
   expect(namesForHost(asked, computer)).toContain(installed);
   expect(namesForHost(asked, { platform: "linux", arch: "x64" })).toEqual([]);
 });
 
-test("addonForHost picks the host's prebuilt addon from a multi-platform package", () => {
+test("the host's prebuilt native addon is picked from a multi-platform package", () => {
   const folder = mkdtempSync(join(tmpdir(), "addons-"));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [linux = "", ...others] = [

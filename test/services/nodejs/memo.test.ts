@@ -20,7 +20,7 @@ test("scryptSync results are cached, and mutating one does not corrupt the cache
   expect(() => own.scryptSync("secret", "salt", 16, { N: 3 })).toThrow(/Invalid scrypt param/);
 });
 
-test("memoKey gives distinct keys to distinct inputs, and null for anything but plain data", () => {
+test("distinct inputs get distinct memoization keys, and anything but plain data gets none", () => {
   const inputs = [
     ["ab", "c"],
     ["a", "bc"],

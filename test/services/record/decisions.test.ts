@@ -122,6 +122,6 @@ test.each([
   ["rediss://:b@queue/2", "redis://:b@queue/2"],
   ["postgres://db/x?sslmode=prefer", "postgres://db/x?sslmode=prefer"],
   ["https://example.com/?ssl=true", "https://example.com/?ssl=true"],
-])("withoutTls rewrites %s as %s", (given, expected) => {
+])("disabling TLS turns the connection string %s into %s", (given, expected) => {
   expect(withoutTls(given)).toBe(expected);
 });

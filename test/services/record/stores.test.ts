@@ -25,12 +25,12 @@ test.each([
     { host: "one", port: 1, authSource: "shop", replicaSet: "dev" },
   ],
   ["rediss://:b@queue/2", { protocol: "redis", isTls: true, password: "b" }],
-])("peerOfUrl parses the connection string %s", (url, expected) =>
+])("the database connection string %s is parsed into its connection settings", (url, expected) =>
   expect(peerOfUrl(url)).toMatchObject(expected),
 );
 
 test.each(["file:./dev.db", "prisma://accelerate", "postgres://a:%@db", ""])(
-  "peerOfUrl returns undefined for %j",
+  "the string %j is not recognized as a database connection string",
   (url) => expect(peerOfUrl(url)).toBeUndefined(),
 );
 
@@ -80,7 +80,7 @@ test.each([
 });
 
 test.each(["missing", "dump.sql", "other"])(
-  "readCopies rejects the unusable file %s and suggests cache-sim record",
+  "the unusable database copy %s is rejected with a hint to run cache-sim record",
   (name) => {
     const file = join(
       folderOf({ "dump.sql": "select 1;\n", other: headLine({ kind: "mysql" }) }),

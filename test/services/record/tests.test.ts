@@ -12,7 +12,7 @@ import { summaryOf } from "../../../sim/services/workloads/recorded-tests/summar
 import { variedRequest } from "../../../sim/services/workloads/recorded-tests/varied-request.ts";
 import { defined } from "../../support/defined.ts";
 
-describe("StateWriter", () => {
+describe("saving database states during recorded tests", () => {
   test("every stored database state can be restored, whichever worker captured it", () => {
     const reading = fc.tuple(
       fc.constantFrom("one", "two"),
@@ -121,7 +121,7 @@ describe("choosing which requests recorded from tests to replay", () => {
   });
 });
 
-describe("served requests", () => {
+describe("requests recorded from a test suite", () => {
   const [service, runner] = [
     { peers: [{ protocol: "postgres" }, { protocol: "http", port: 2 }] },
     { peers: [{ protocol: "http", port: 1 }] },

@@ -36,6 +36,6 @@ test("no id reference is learned from a request that used a listed id only becau
   expect(linksBetween(fileWith("{{create.body.id}}"), fileWith("{{list.body.0.id}}"), "create")).toEqual([]);
 });
 
-test("linksBetween ignores the references of a rejected request", () => {
+test("no id reference is learned from a rejected request", () => {
   expect(linksBetween(fileWith("{{find.notes}}"), fileWith("{{create.body.id}}"), "move")).toEqual([]);
 });

@@ -83,7 +83,7 @@ test("sim.release with nothing held gives a warning, and does not fail the scrip
   await simulate(QUICK, script);
 });
 
-test("the lock model rejects a script in which no two calls compete for one key", async () => {
+test("checking a script as a lock fails with a hint if no two calls compete for one key", async () => {
   const options = { ...QUICK, system: { ...system, model: "lock" } };
   const ownersAsKeys: Script = async (sim) => {
     for (const method of ["acquire", "release", "acquire"]) {
@@ -97,7 +97,7 @@ test("the lock model rejects a script in which no two calls compete for one key"
   });
 });
 
-test("the register model rejects a script in which no key is both written and read", async () => {
+test("checking a script as a register fails with a hint if no key is both written and read", async () => {
   const machines = { n: program("../../fixtures/exports/store.ts") };
   const running = simulate({ ...QUICK, system: { machines, model: "register" } }, async (sim) => {
     await sim.program("n").put("a", 1);

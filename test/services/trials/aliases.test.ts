@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import { aliasesBetween, renamed } from "../../../sim/services/trials/aliases.ts";
 
-test("aliasesBetween maps generated ids to their earlier values, but not the text of reordered rows", () => {
+test("generated ids are mapped to their values in an earlier run, but the text of reordered rows is not", () => {
   const first = [{ id: "a1b2c3d4e5" }, { environment: "development" }, { environment: "production" }];
   const now = [{ id: "f6e5d4c3b2" }, { environment: "production" }, { environment: "development" }];
   expect(renamed(["/flags/f6e5d4c3b2", "production"], aliasesBetween(now, first))).toEqual([

@@ -58,7 +58,7 @@ describe("the race search with random values", () => {
       expect(await causesWith(kind, seed, true), `seed ${seed}`).toEqual(["lost-update: pages.votes"]);
   });
 
-  describe.each([3, 1000])("a random amount of up to %i", (max) => {
+  describe.each([3, 1000])("a request that adds a random amount of up to %i", (max) => {
     function earning(
       seed: number,
       change: (votes: number, amount: number) => number,

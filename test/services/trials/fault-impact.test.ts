@@ -22,6 +22,6 @@ test.each<[string, string | undefined, Story]>([
     "temporary damage",
     { whole: [row, ...number(70)], left: number(70), retry: [[row, ...number(70)], 200] },
   ],
-])("impactOf gives %s the severity label %s", (_, impact, story) => {
+])("a partial failure that causes %s gets the severity label %s", (_, impact, story) => {
   expect(impactOf(defined(judge(attemptOf({ ...story, shown: ["a", "c"] }))))).toBe(impact);
 });

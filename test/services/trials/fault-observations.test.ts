@@ -72,7 +72,7 @@ test.each<[Data, boolean]>([
   [{ e: "zog" }, false],
   [{ b: false }, false],
   [{ f: true }, false],
-])("isAcknowledged for the response body %j returns %s", (body, expected) => {
+])("compared with the route's usual responses, the body %j counts as a success: %s", (body, expected) => {
   const usual = ["a", "b"].map((r) => answer(200, { s: "zag", n: "N-1", r, b: true, f: false }));
   expect(isAcknowledged(answer(200, body), usual)).toBe(expected);
 });
@@ -200,7 +200,7 @@ test.each<[string, string, Parameters<typeof httpCall>[1], Data, boolean]>([
   ["the request and the answer", "k", { body: { t: SECRET } }, { t: SECRET }, false],
   ["no message", "k", {}, {}, false],
 ])(
-  "credentialTables classifies a row by where its long token appears: %s",
+  "whether a row holds a credential is decided by where its long token appears: %s",
   (_, field, exchange, body, isCredential) => {
     const calls = [httpCall("/q", { from: "clients", ...exchange })];
     const trial = seen([added("z", { id: 1, [field]: SECRET })], { calls, answers: [answer(200, body)] });

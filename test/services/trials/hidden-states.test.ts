@@ -56,7 +56,7 @@ test.each([
   ["truncate words", [], true],
   ["select * from purge()", ["purge"], true],
   ["select * from words", ["words"], false],
-])("mayHideWrite flags SQL that is not a plain query of tables: %s", (kind, reads, expected) => {
+])("SQL that is not a plain query of tables is treated as a possible write: %s", (kind, reads, expected) => {
   expect(mayHideWrite(call("A#1", kind, { reads }))).toBe(expected);
 });
 

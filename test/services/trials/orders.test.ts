@@ -129,7 +129,7 @@ describe("detecting conflicts between requests", () => {
   );
 });
 
-describe("choice of interleavings", () => {
+describe("choosing how to interleave two racing requests", () => {
   test("a request that writes to its local disk is also paused at its last call", () => {
     const storing = (machine: string, table: string): Profile =>
       profileOf({ ...observed(["w charges"]), effects: [{ ...effectOn(table), machine }] }, 0, isIgnored);

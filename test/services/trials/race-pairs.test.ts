@@ -180,7 +180,7 @@ test("Redis EVAL and EVALSHA count as the same pause point in a race, and a call
   );
 });
 
-test("typeErrorsIn matches only V8's own TypeError messages", () => {
+test("only V8's own TypeError messages are recognized as programming errors in a service's output", () => {
   const texts = [
     "TypeError: Cannot read properties of null (reading 'id')\n at f",
     '{"err":"a.b is not a function"}',

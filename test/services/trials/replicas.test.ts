@@ -51,7 +51,7 @@ const endingWith = (kind: string, status = "OK"): LiveCall[] =>
     return [made(from, INSERT, { transaction: from }), { ...end, transaction: from }];
   });
 
-test("replicasIn lists only programs that run on several machines", () => {
+test("only programs that run on several machines are listed as replicas", () => {
   expect(replicasIn(siteOf({ calls: [] }))).toEqual([["a", "b"]]);
 });
 

@@ -97,7 +97,7 @@ describe("detecting effects that a second service instance duplicates", () => {
   });
 });
 
-test("variablesIn lists the mutable state that given lines use, but not constants or clients", () => {
+test("the mutable variables used by given source lines are listed, but not constants or clients", () => {
   const text = `const seen = new Set(), PRICES = { a: 1 }, redis = new Redis();
     let total = 0;
     export class Carts {

@@ -267,7 +267,7 @@ describe("the partial-failure search", () => {
   });
 });
 
-describe("searches on unusual services", () => {
+describe("the race and fault searches on unusual services", () => {
   const adding: Routes[string] = ({ write, body }) => write({ a: body });
   const remembering: Routes = {
     "GET /a": ({ memory }) => Promise.resolve({ n: memory.get("n") ?? 0 }),

@@ -18,7 +18,7 @@ const rows = (table: string, ...stored: string[]): Rows => ({
 const taken = (snapshot: Snapshot): string[] =>
   snapshot.take().map(({ table, place, stored, count }) => `${table} ${place} ${stored} ${count}`);
 
-test("netOf nets the insertions and deletions of equal rows, separately for each table and machine", () => {
+test("insertions and deletions of equal rows cancel out, separately for each table and machine", () => {
   const effect = (value: number, count: number, rest = {}): Effect => ({
     machine: "m",
     table: "t",
@@ -71,11 +71,11 @@ test.each([
   ["12e45", "12e45"],
   ["007", "007"],
   ["{broken", "{broken"],
-])("jsonOrText parses %s only if it is JSON, without losing precision", (text, value) =>
+])("the stored value %s is parsed only if it is JSON, without losing precision", (text, value) =>
   expect(jsonOrText(text)).toEqual(value),
 );
 
-test("contentOf decodes text, and replaces binary data with its hash", () => {
+test("stored content is shown as text if it is text, and as its hash if it is binary", () => {
   const [text, ...hashes] = [[0xc3, 0xa4], [0xff], [0x61, 0]].map((bytes) => contentOf(Buffer.from(bytes)));
   expect([text, new Set(hashes).size]).toEqual(["ä", 2]);
   for (const hash of hashes) expect(hash).toMatch(/^sha256:[\da-f]{32}$/);
@@ -87,7 +87,7 @@ test.each([
   ["order-17", "order-*"],
   ["sess:abcdefghijklmnopqrst", "sess:*"],
   ["settings", "settings"],
-])("patternOf generalizes the key %s to %s", (name, pattern) => expect(patternOf(name)).toBe(pattern));
+])("the key %s is generalized to the pattern %s", (name, pattern) => expect(patternOf(name)).toBe(pattern));
 
 test("each database sequence gets a distinct id range above its last id, or null if none fits", () => {
   const claim = createRanges();

@@ -69,7 +69,7 @@ test('parseCurl recovers any body from Chrome\'s "Copy as cURL (cmd)" quoting', 
 const urlsOf = (text: string): string[] =>
   readCurl(text).requests.map(({ url }) => url.replaceAll(/\d{15}/g, "?"));
 
-test("readCurl reads both branches of a response-dependent condition, and a polling loop once", () => {
+test("importing a curl script reads both branches of a response-dependent condition, and a polling loop once", () => {
   const script = `[ -z "$TOKEN" ] && exit 1
     until curl -f "$BASE/health"; do sleep 1; done
     create() { curl -d a=1 http://a/n | jq .id; }

@@ -35,7 +35,7 @@ test("updating a request file's list of unrecorded routes leaves the rest of the
   expect(() => parseScript(`${REQUESTS}notRecorded: [/notes]`)).toThrow("notRecorded.0: expected a route");
 });
 
-test("stepsFor generates authenticated requests only for the routes that a recording lacks", () => {
+test("authenticated requests are generated only for the routes that a recording lacks", () => {
   const table = {
     "DELETE /tags/:id": null,
     "POST /notes/archive": { other: "string" },

@@ -20,10 +20,10 @@ test.each([
     { text: `WELCOME somebody.with.a.long.name@example.com, type AB12CD or ${LONG}.` },
     { code: "AB12CD", token: LONG },
   ],
-])("valuesInMail extracts the tokens and codes from %j", (mail, values) => {
+])("the tokens and codes are extracted from the email %j", (mail, values) => {
   expect(valuesInMail({ subject: "", text: "", html: "", ...mail })).toMatchObject(values);
 });
 
-test("valuesInMail returns nothing for a mail without a token or code", () => {
+test("nothing is extracted from an email without a token or code", () => {
   expect(valuesInMail({ subject: "Hello", text: "Thank you for order 12.", html: "" })).toEqual({});
 });

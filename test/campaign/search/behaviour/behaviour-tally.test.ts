@@ -58,7 +58,7 @@ test("merging coverage with too many state transitions keeps the same subset in 
   expect(JSON.stringify(halves)).toBe(JSON.stringify(forth));
 });
 
-test("noveltyOf shows how the number of distinct state transitions grows with each tenth of the seeds", () => {
+test("the coverage curve shows how the number of distinct state transitions grows with each tenth of the seeds", () => {
   const tally = [
     [1, [10, 20, 30]],
     [11, [20, 40]],

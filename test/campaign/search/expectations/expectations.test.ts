@@ -46,7 +46,7 @@ const sampleRuns = fc
     runs.map((values): Figure => ({ kind: "samples", values: values.toSorted((a, b) => a - b) })),
   );
 
-describe("a bound over all runs", () => {
+describe("an expected limit on a metric over all runs", () => {
   test("on a quantile is met exactly when the quantile of the pooled values meets it", () => {
     fc.assert(
       fc.property(sampleRuns, operator, fc.nat(40), (figures, sign, limit) => {
@@ -160,7 +160,7 @@ test("expectation tallies merge to identical JSON in any order", () => {
   );
 });
 
-describe("expect bounds in a scenario file", () => {
+describe("expected limits on metrics in a scenario file", () => {
   const load = (text: string) =>
     loadScenario(
       `name: mine\nstory: Mine.\n${text}`,

@@ -43,7 +43,7 @@ test("every measure has an expected value in this file", () => {
   ).toEqual([]);
 });
 
-describe("latency", () => {
+describe("measured latency", () => {
   test("Poisson arrivals at half the capacity wait as in an M/D/1 queue", async () => {
     // Erlang: P(wait <= t) = (1 - r) * sum over k <= t of (r(k - t))^k / k! * exp(r(t - k)), in service times.
     const share = (t: number): number => {
@@ -118,7 +118,7 @@ describe("latency", () => {
   });
 });
 
-describe("regions", () => {
+describe("measurements across regions", () => {
   const regions = { roundTrips: { us: { asia: "160ms", eu: "80ms" }, eu: { asia: "220ms" } }, jitter: 0 };
   const far = { network: { regions }, timing: { retryMs: "400ms" } };
 
@@ -155,7 +155,7 @@ describe("regions", () => {
   });
 });
 
-describe("faults", () => {
+describe("measurements under faults", () => {
   test("a partition makes the minority unavailable", async () => {
     // A third of the clients fail for 4 of 10 seconds.
     const plan = withPartition(
@@ -314,7 +314,7 @@ describe("lost writes", () => {
   });
 });
 
-describe("hits", () => {
+describe("measured cache hits", () => {
   test("the measured hit ratio matches the probability that a key was written within the last TTL", async () => {
     // Each key gets 10 writes a second, and a value lives for 0.1 s.
     const workload = { rate: 400, keys: 20, mix: { get: 1, set: 1 }, ttl: { lasts: "100ms" } };
@@ -433,7 +433,7 @@ describe("hits", () => {
   });
 });
 
-describe("cost", () => {
+describe("measured cost", () => {
   const ALL = "quorum(read=1,write=3)";
   const writes = (others: object, fields: object = {}): Plan =>
     planWith(ALL, {

@@ -76,7 +76,7 @@ const halves: Plan["faults"][number] = {
   right: ["n2", "n3"],
 };
 
-describe("measures", () => {
+describe("a run's metrics", () => {
   test("have unique names and a one-sentence summary each", () => {
     expect(new Set(measures.map(({ name }) => name)).size).toBe(measures.length);
     expect(measures.filter(({ summary }) => !/^[A-Z].*\.$/.test(summary))).toEqual([]);

@@ -132,7 +132,7 @@ describe("the linearizability checker with clock skew", () => {
   const wild = fc.oneof(garbage(options), absences(options), damaged(options));
 
   // The allowance is twice the skew: from next to nothing to more than most times to live.
-  describe.each(sampled([0.5, 1, 2, 4], 3))("of up to %d ms", (clockSkewMs) => {
+  describe.each(sampled([0.5, 1, 2, 4], 3))("with clock skew of up to %d ms, the checker", (clockSkewMs) => {
     const check = (history: History) => strict.check(record(history, { clockSkewMs }));
     const isRight = (history: History) => isLinearizable(history, "strict", 2 * clockSkewMs);
 

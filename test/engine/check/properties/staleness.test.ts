@@ -112,7 +112,7 @@ test("histories of a correct register have zero staleness", () => {
   );
 });
 
-test("countDominated agrees with a naive count of the points below each limit", () => {
+test("the fast count of points below a limit in both coordinates agrees with a naive count", () => {
   const points = fc.array(
     fc.record({ x: fc.integer({ min: -5, max: 5 }), y: fc.integer({ min: -5, max: 5 }) }),
   );

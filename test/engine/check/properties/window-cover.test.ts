@@ -33,7 +33,7 @@ function canServe(windows: readonly Span[], sources: readonly Span[]): boolean {
   return false;
 }
 
-test("findShortage says whether each time window can get its own overlapping event, as brute force does, and names those that cannot", () => {
+test("matching each time window to its own overlapping event agrees with brute force", () => {
   let shortages = 0;
   let services = 0;
   fc.assert(

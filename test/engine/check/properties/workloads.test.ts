@@ -223,7 +223,7 @@ test("a queue history is rejected exactly if its final contents cannot be explai
   });
 });
 
-test("subsetSums agrees with enumerating all subsets", () => {
+test("the subset-sum test agrees with enumerating all subsets", () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: -6, max: 6 }), { maxLength: 8 }),

@@ -19,7 +19,7 @@ function cases(all: readonly Case[], options = {}): void {
   }
 }
 
-describe("broadcast", () => {
+describe("a broadcast history", () => {
   const sent = sequence("broadcast 0", "broadcast 1");
   cases([
     ["a stale read", sent + sequence("read -> [1]", "read -> [1 0]"), "valid"],
@@ -53,7 +53,7 @@ describe("broadcast", () => {
   });
 });
 
-describe("a counter", () => {
+describe("a counter history", () => {
   const added = sequence("add 3", "read -> 0", "add -2");
   cases([
     ["right in the end", added + final("1"), "valid"],
@@ -161,7 +161,7 @@ describe("other workloads", () => {
   ]);
 });
 
-describe("limits of a verdict", () => {
+describe("what the history checker can conclude", () => {
   test.each([
     "write 1",
     "enqueue 1",
