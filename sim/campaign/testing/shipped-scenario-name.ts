@@ -122,6 +122,7 @@ export type ShippedScenarioName =
   | "protocol-races"
   | "protocol-terms"
   | "protocol-terms-five"
+  | "protocol-terms-late"
   | "protocol-terms-members"
   | "protocol-transactions"
   | "quick-restarts"

@@ -236,6 +236,38 @@ const campaigning: DrawPattern = (drawn) => ({
   waiting: ["peer", "rival"],
 });
 
+/** An established leader commits a write with a bare majority. Older messages then have time to arrive, and may undo it. */
+const barelyCommitted: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), cut: "followers", lingerMs: LINGER_MS / 2 },
+  sessions: [["elected", write("leader", keys)]],
+  waiting: ["leader"],
+});
+
+/** An election is interrupted while a voter is saving its vote. */
+const voting: DrawPattern = (drawn, keys, draw) => {
+  const { fault, ...rest } = campaigning(drawn, keys, draw);
+  return { ...rest, fault: { ...fault, syncing: 1 } };
+};
+
+/** The messages of a minority of followers are held during several election timeouts, and then arrive in a later term. */
+const postponed: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), cut: "followers", delays: true, lingerMs: 5 * LINGER_MS },
+  sessions: [["elected", write("leader", keys)]],
+  waiting: ["leader"],
+});
+
+/** The deposed leader accepts many writes, and their clients give up. Its log will become shorter than it once was. */
+const abandoned: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), lingerMs: 3 * LINGER_MS },
+  sessions: writes(8, keys).map((call): TermSession => ["start", call]),
+});
+
+/** The new leader acknowledges a write while only one machine has a fast disk. */
+const oneFastDisk: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), slowDisks: drawn.order.slice(1) },
+  sessions: [["elected", write("leader", keys)]],
+});
+
 /** The old leader replicates a write to slow voters while a candidate that it cannot reach asks for their votes. */
 const overtaken: DrawPattern = (drawn, keys) => {
   const call = write("leader", keys);
@@ -307,6 +339,9 @@ const scoped =
 /** In a sequence, each term prepares the state that the next one tests. */
 const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
   random: [mixed, mixed, mixed, mixed],
+  "bare-majority": [calm, barelyCommitted, replacing],
+  "held-votes": [voting, postponed, retried],
+  "returning-leader": [abandoned, retried, thenRestart(oneFastDisk), retried],
   "diverging-logs": [diverging, diverging, firstResponse, firstResponse],
   "unsynced-writes": [calm, burst, thenRestart(unsynced), thenRestart(unsynced)],
   "competing-leaders": [calm, competing],

@@ -31,6 +31,9 @@ export const isTerm = (fault: { readonly kind: string }): fault is TermFault => 
 
 const SEQUENCE_NAMES = [
   "random",
+  "bare-majority",
+  "held-votes",
+  "returning-leader",
   "diverging-logs",
   "unsynced-writes",
   "competing-leaders",
