@@ -96,7 +96,7 @@ test.each([
   [{ limits: { recordsMax: 5 }, eviction: "lru" }, true, false],
   [{ limits: { bytesMax: 50 } }, false, true],
 ])(
-  "a plan with cache options %j tolerates evictions (%s) and rejected writes (%s)",
+  "with the cache options %j, the checker allows evictions: %s, and rejected writes: %s",
   (cache, mayEvict, mayReject) => {
     const plan = planWith({ cache });
     expect([evicts(plan), refuses(plan)]).toEqual([mayEvict, mayReject]);

@@ -42,7 +42,7 @@ test.each([55, 100, 130, 520, 580, 640])(
   },
 );
 
-test("joining fails with the invariant's message if the node fail-stops during startup", async () => {
+test("joining a cluster fails with the assertion's message if the node stops on an internal assertion during startup", async () => {
   const machines = createMachines("failed");
   const first = [1, 2, 3].map((number) => machines.start(number, { members: MEMBERS, disk: new FakeDisk() }));
   expect(await machines.until(() => first.every(({ cache }) => cache !== null), 10_000)).toBe(true);

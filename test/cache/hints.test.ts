@@ -83,7 +83,7 @@ describe("hints for hinted handoff", () => {
 test.each<[string, number, Partial<Hints>]>([
   ["is given up", 0, {}],
   ["that stays is noticed, however often the owner takes it", 1, { settle() {} }],
-])("a hint that was delivered to its replica %s", async (_, expected, change) => {
+])("a hinted-handoff record that was delivered to its replica %s", async (_, expected, change) => {
   const counts: (() => number)[] = [];
   const holds = (what: string, count: () => number): void => {
     if (what === "records kept long for other owners") counts.push(count);

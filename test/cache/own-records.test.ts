@@ -26,7 +26,7 @@ test("a node's remembered copy of its own write is returned once, and not at all
   expect(own.take("k2")).toBeNull();
 });
 
-test("OwnRecords remembers only the last 2,048 records of keys that the node does not replicate", () => {
+test("a node remembers only its last 2,048 writes of keys that it does not replicate", () => {
   const own = createOwnRecords(
     createControlledClock(0),
     () => 0,
@@ -37,7 +37,7 @@ test("OwnRecords remembers only the last 2,048 records of keys that the node doe
   expect(known.map(({ key }) => key)).toEqual(records.slice(-2048).map(({ key }) => key));
 });
 
-test("OwnRecords does not evict other keys when one key is written repeatedly", () => {
+test("repeated writes of one key do not evict other keys from a node's memory of its own writes", () => {
   const own = createOwnRecords(
     createControlledClock(0),
     () => 0,
@@ -51,7 +51,7 @@ test("OwnRecords does not evict other keys when one key is written repeatedly", 
   expect(own.take("first")?.record.version.counter).toBe(1);
 });
 
-test("OwnRecords does not remember an oversized value of a key that the node does not replicate", () => {
+test("a node does not remember its own write of an oversized value for a key that it does not replicate", () => {
   const counts: (() => number)[] = [];
   const own = createOwnRecords(
     createControlledClock(0),

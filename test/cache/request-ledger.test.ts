@@ -33,7 +33,7 @@ describe("the request deduplication ledger", () => {
     expect(ledger.look("n1", 1, { number: 1, oldestOpen: 1, attempt: 1 })).toBe("over");
   });
 
-  test("rejects a duplicate of a rejected attempt, but runs a retry once and returns its stored result to duplicates", () => {
+  test("runs the retry of a rejected request once, and answers its duplicates with the stored result", () => {
     const ledger = createRequestLedger<{ readonly of: number }>();
     const first = { number: 1, oldestOpen: 1, attempt: 1 };
     const later = { ...first, attempt: 3 };

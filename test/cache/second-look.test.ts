@@ -4,7 +4,7 @@ import { createCache, createInMemoryNetwork } from "../../src/index.ts";
 
 const KEY = "the tagged key";
 
-test("when a read's second round, after a tag deletion, times out, the replicas that ignored that round are named", async () => {
+test("a read that times out on its second round after a tag deletion names the replicas that did not answer that round", async () => {
   const clock = createControlledClock({ initialTime: 1_000_000 });
   const network = createInMemoryNetwork({ nodes: ["n1", "n2", "n3"] });
   let requestsLeft = Infinity;

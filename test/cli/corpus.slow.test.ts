@@ -139,7 +139,7 @@ test.runIf(isFull)(
   },
 );
 
-test("a campaign without --strict keeps the corpus plans that fail only under --strict", async () => {
+test("a campaign without --strict does not delete saved failing plans that fail only under --strict", async () => {
   const cwd = project();
   const plans = (): string[] => readdirSync(join(cwd, "corpus"));
   writeFileSync(join(cwd, "mine.mjs"), policyText(false));

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { cli, emptyFolder } from "../support/cli.ts";
 
-test("a failure of services shrinks to two operations and one fault within 40 candidates", async () => {
+test("a failing test plan for a service shrinks to only the operations and the fault that it needs", async () => {
   const out = join(emptyFolder(), "small.plan.json");
   const failing = "test/fixtures/plans/hasty-orders.plan.json";
   const { stdout } = await cli(["shrink", failing, "--candidates", "40", "--out", out]);

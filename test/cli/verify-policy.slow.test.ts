@@ -71,7 +71,7 @@ describe("verify of an exceeded latency bound, for a scenario in a subfolder", (
     });
   });
 
-  test("exits with 0 after the fix, or with 3 if --scenario none leaves it no scenario to run", async () => {
+  test("exits with 0 after the fix, and with 3 if it is given no scenario to run", async () => {
     writePolicy("slow.mjs", { isFixed: true, readMs: 1 });
     expect((await verify("--scenario", "none")).code).toBe(3);
     expect(await verify("--save", "fast")).toMatchObject({

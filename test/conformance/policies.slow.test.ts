@@ -138,7 +138,7 @@ describe("message count per operation with N = 3 replicas", () => {
   const other = NODES.find((name) => !owners.includes(name)) as string;
   const byName = (name: string) => policies.find((policy) => policy.name === name) as Policy;
 
-  test("abd: a set costs 4N and a get 2N from a non-replica; N - 1 replaces N on a replica", async () => {
+  test("abd takes two round trips to the replicas for a set, and one for a get", async () => {
     const { caches, count } = await calmCluster(byName("abd"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(12);
     expect(await count(async () => caches.get(other)?.get("k"))).toBe(6);
@@ -148,7 +148,7 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test("async-primary sends 2 messages to reach the primary, plus 2(N-1) to replicate a write", async () => {
+  test("async-primary takes one round trip to the primary, plus one to each backup for a write", async () => {
     const { caches, count } = await calmCluster(byName("async-primary"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(2 + 4);
     expect(await count(async () => caches.get(other)?.get("k"))).toBe(2);
@@ -158,7 +158,7 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(0);
   });
 
-  test("paxos sends 4N messages for a first write and 2N for a later write or get, with N - 1 for N if called on a replica", async () => {
+  test("paxos takes two round trips to the replicas for a node's first write of a key, and one for later operations", async () => {
     const { caches, count } = await calmCluster(byName("paxos"));
     expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(12);
     expect(await count(async () => caches.get(other)?.set("k", 2))).toBe(6);
@@ -182,7 +182,7 @@ describe("message count per operation with N = 3 replicas", () => {
     { name: "quorum", load: 6 + 6, touch: 6 + 6 },
     { name: "async-primary", load: 2 + 2 + 4, touch: 2 + 4 },
     { name: "paxos", load: 6 + 12, touch: 6 },
-  ])("$name: $load for a getOrLoad and $touch for a touch from a non-replica", async (each) => {
+  ])("$name sends $load messages for a getOrLoad and $touch for a touch from a non-replica", async (each) => {
     const { caches, count } = await calmCluster(byName(each.name));
     const cache = caches.get(other);
     expect(await count(async () => cache?.getOrLoad("k", () => 1))).toBe(each.load);
@@ -198,7 +198,7 @@ describe("message count per operation with N = 3 replicas", () => {
   });
 
   test.each([{}, { read: 1, write: 3 }, { read: 3, write: 1 }])(
-    "quorum with %o: 2N for a get, set or delete from a non-replica",
+    "quorum with %o takes one round trip to each replica for a get, set or delete",
     async (parameters) => {
       const { caches, count } = await calmCluster(byName("quorum"), "memory", parameters);
       expect(await count(async () => caches.get(other)?.set("k", 1))).toBe(6);
@@ -214,17 +214,14 @@ describe("message count per operation with N = 3 replicas", () => {
     expect(await count(async () => caches.get(owner)?.get("k"))).toBe(4);
   });
 
-  test.each(["abd", "quorum"])(
-    "%s with hedging: a get contacts only R replicas, which costs 2R",
-    async (name) => {
-      const { caches, count } = await calmCluster(byName(name), "memory", { hedge: 95 });
-      await count(async () => caches.get(other)?.set("k", 1));
-      expect(await count(async () => caches.get(other)?.get("k"))).toBe(4);
-      expect(await count(async () => caches.get(owner)?.get("k"))).toBe(2);
-    },
-  );
+  test.each(["abd", "quorum"])("%s with hedged reads contacts only a read quorum for a get", async (name) => {
+    const { caches, count } = await calmCluster(byName(name), "memory", { hedge: 95 });
+    await count(async () => caches.get(other)?.set("k", 1));
+    expect(await count(async () => caches.get(other)?.get("k"))).toBe(4);
+    expect(await count(async () => caches.get(owner)?.get("k"))).toBe(2);
+  });
 
-  test("naive sends 2N messages for a set, none for a local get, and 2 for each peer that a get asks", async () => {
+  test("naive takes one round trip per copy for a set, and none for a get of a local copy", async () => {
     const { caches, count } = await calmCluster(byName("naive"));
     expect(await count(async () => caches.get("n1")?.set("k", 1))).toBe(6);
     expect(await count(async () => caches.get("n1")?.get("k"))).toBe(0);

@@ -19,7 +19,7 @@ function cacheThatLost(writesLost: number): Cache {
   return { getUsage: () => [], getStats: () => stats } as unknown as Cache;
 }
 
-test("the simulator flags a node whose writesLost statistic exceeds the number of writes that clients made", () => {
+test("the simulator flags a node that reports more lost writes than its clients made", () => {
   const set = { id: "c1#1", client: "c1", atMs: 100, f: "set", key: "k", input: { value: "v" } };
   const plan = cachePlan({ operations: [set] });
   const isWithin = (writesLost: number): boolean =>

@@ -16,7 +16,7 @@ test.each([
   ["many", "inside"],
   ["flushes", "inside"],
 ])(
-  "with the workload protocol %s, replicasOf reports the record stored %s the namespace as the client's key",
+  "with the workload protocol %s, a client's key is looked up %s the namespace when replicas are compared",
   (protocol, expected) => {
     const records = Object.entries(STORED).map(([value, key]) => ({
       key,

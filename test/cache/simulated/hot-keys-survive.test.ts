@@ -9,7 +9,7 @@ test.each([
   ["planted", ["hot-keys-survive"]],
   ["sound", []],
 ] as const)(
-  "when clients only call getOrLoad, a cache in its %s version, with or without a hit-tracking bug, violates %j",
+  "when clients only call getOrLoad, the check that hot keys stay cached fails only with the planted bug (%s: %j)",
   async (version, expected) => {
     const system = hitsNotReported[version];
     const job = { scenario: loadedScenario("hot-key-leader-crash"), policy: "multi-paxos" };

@@ -183,7 +183,7 @@ describe("the check for outdated hits after log damage", () => {
   });
 });
 
-test("restart-after-full-disks catches a node that acknowledges writes which its disk rejected", async () => {
+test('the scenario "restart-after-full-disks" catches a node that acknowledges writes which its disk rejected', async () => {
   const plan = planOf(
     registry,
     { scenario: loadedScenario("restart-after-full-disks"), policy: "multi-paxos" },

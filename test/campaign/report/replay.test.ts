@@ -377,7 +377,7 @@ describe("a replay", () => {
 test.each([
   [["n1"], "1 process on this computer"],
   [["n1", "n2"], "2 processes on this computer"],
-])("the introduction of a real run states its number of processes: %j", (machines, text) => {
+])("the output of a run on real processes begins with the number of processes: %j", (machines, text) => {
   const plan = toyPlan({ cluster: { machines, replication: 1 } });
   const run = { plan, leftOut: [], unchecked: [] } as unknown as Parameters<typeof renderRealIntro>[0];
   expect(renderRealIntro(run, undefined, plainPage).join("\n")).toContain(`  ${text}`);

@@ -20,7 +20,7 @@ test.each([
   ["CACHE_SIM_SEEDS", "0"],
   ["CACHE_SIM_SEEDS", "9..2"],
   ["CACHE_SIM_SEEDS", "many"],
-])("%s=%s is rejected", (name, value) => {
+])("the invalid environment variable %s=%s is rejected", (name, value) => {
   vi.stubEnv(name, value);
   expect(() => scriptSeeds({})).toThrow(`${name}: expected`);
 });

@@ -23,7 +23,7 @@ test("allows waiving guarantees only after a fault has begun", () => {
   expect(summariesOf(300, { faults })).toHaveLength(1);
 });
 
-test("a policy that waives its guarantees merely because two membership changes came 50 ms apart is reported", () => {
+test("a policy is reported if it waives its guarantees merely because two membership changes came close together", () => {
   const changes = [
     { atMs: 100, add: ["s1"] },
     { atMs: 150, add: ["s2"] },

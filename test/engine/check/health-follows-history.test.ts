@@ -94,6 +94,6 @@ describe("the invariant that checks a node's health status for a peer", () => {
   });
 });
 
-test("reports nothing if no health data was recorded", () => {
+test("the health status check reports nothing if no health data was recorded", () => {
   expect(healthFollowsHistory.check(record(history()))).toEqual([]);
 });

@@ -37,7 +37,7 @@ describe("the check for unnecessarily slow operations", () => {
     );
   });
 
-  test("applies the policy's lower round trip count to a node that last wrote the key", () => {
+  test("allows fewer round trips to a node that last wrote the key, if the policy declares that", () => {
     const lines = ["c1 set a 20..22", "c1 get a 30..32", "c1 set b 40..43", "c2 set c 50..54 on=n2"];
     const lateAgain = (again?: number) =>
       noNeedlessWaits

@@ -58,7 +58,7 @@ describe("a shipped scenario under a user's system", () => {
     expect(planOf(registry, { scenario: shipped(name), policy }, 1).invariants).toEqual(checked);
   });
 
-  test("gets a tenth of the usual run time if it has no faults", () => {
+  test("gets a tenth of the usual share of campaign time if it has no faults", () => {
     const system = registry.systems.at(-1)!;
     const weights = ["edges", "small-worlds", "bridge"].map(
       (name) => adaptedScenario(shipped(name), system).weight,

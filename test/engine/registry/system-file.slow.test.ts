@@ -62,7 +62,7 @@ describe("a system that reports when a machine has recovered", () => {
     return (await run(plan, optionsFor(extended, plan))).statistics.crashCount;
   };
 
-  test("gets all four planned crashes, but none if it never reports recovery", async () => {
+  test("is crashed as often as planned, but not at all if it never reports recovery", async () => {
     expect(await crashesOf("recovers.ts", true)).toBe(4);
     expect(await crashesOf("never-recovers.ts", false)).toBe(0);
   });

@@ -178,7 +178,7 @@ test("verify reports not-tested, not repaired, if the scenario cannot be loaded"
   });
 });
 
-test("varying a planned leader change sometimes isolates the leader, or waits for more responses first", () => {
+test("mutating a planned leader change sometimes isolates the leader, or waits for more responses first", () => {
   const term: Fault = {
     kind: "term",
     startMs: 0,

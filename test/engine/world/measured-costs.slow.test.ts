@@ -109,7 +109,7 @@ test("writes that queue up on a busy machine share one sync, even on a fast disk
   expect((await syncsOf(10)) - (await syncsOf(1))).toBe(1);
 });
 
-test("machines that share cores wait for each other, and for their clients", async () => {
+test("simulated machines and clients that share CPU cores take longer as the cores get fewer", async () => {
   const given = { policy: "quorum(read=1,write=3)", workload: { clients: 3, operations: 20 } };
   const timeUs = async (cores: number | undefined, clientUs = 0) =>
     endUs(await simulate({ ...given, cores, costs: { getUs: 1000, clientUs } }));

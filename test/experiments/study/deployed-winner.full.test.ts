@@ -137,7 +137,7 @@ const median = (values: readonly number[]): number =>
   defined(values.toSorted((a, b) => a - b)[values.length >> 1]);
 
 test.each(["multi-paxos", "abd"])(
-  "real %s servers with the winner's configuration are within 15 percent of the study's messages and latencies",
+  "real %s servers with the recommended configuration are within 15 percent of the simulated message counts and latencies",
   async (policy) => {
     const cwd = folderWith(studyOf(policy));
     const { stdout, stderr } = await cli(["explore", "small.yaml", "--out", "out", "--workers", "1"], {

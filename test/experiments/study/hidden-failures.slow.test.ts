@@ -85,7 +85,7 @@ test("read-outage counts an origin outage even if no machine crashed", async () 
   expect(await verdicts(["read-outage < 4s", "read-outage < 6s"], {}, { faults })).toEqual(["missed", "met"]);
 });
 
-test("a 60 s limit on staleness is undecided if a value with a 300 s TTL is still stale when the run ends", async () => {
+test("a staleness requirement is undecided if a value is still stale when the run ends and could stay so past the limit", async () => {
   const scenario = {
     origin: { concurrency: 10 },
     application: { reads: "cache-aside", ttl: "300s", warm: true },

@@ -50,7 +50,7 @@ test("plots mark the origin's capacity, and draw failures above all latencies", 
   expect(defined(median?.lines[0]).points[30]).toEqual([30.5 / 40, 1]);
 });
 
-test("with one retry, the highest load that recovers from an outage is half of the highest load without faults", () => {
+test("with one retry per request, a system recovers from an outage only at half the load that it sustains without faults", () => {
   const { sustained, safe } = defined(report.rows[0]?.safeLoad);
   expect(sustained.passed).toBeLessThan(20.1);
   expect(sustained.failed).toBeGreaterThan(20);

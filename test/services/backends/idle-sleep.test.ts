@@ -41,7 +41,7 @@ test("an idle server's short timers are batched, but never past a client's deadl
   expect(wakeAfter(SERVING_US - 5000, 1000)).toBe(SERVING_US);
 });
 
-test("an idle server told to stay awake for 15 s still ticks every 100 ms after a request arrives", () => {
+test("a server that is told to stay awake keeps its normal tick rate after serving a request", () => {
   const { sleep, wakeAfter } = server();
   sleep.stayAwake(15_000_000);
   sleep.requested(1, QUERY);
@@ -49,7 +49,7 @@ test("an idle server told to stay awake for 15 s still ticks every 100 ms after 
   expect(wakeAfter(10_000_000)).toBe(10_100_000);
 });
 
-test("Redis ticks ten times a second for a minute after each request, and then every ten seconds", () => {
+test("simulated Redis ticks at its normal rate for a minute after each request, and then slowly", () => {
   const process = { monoUs: 0, deadlineUs: 100_000 };
   const sleep = createSlowTicks(process);
   for (const endUs of [3600e6, 7200e6]) {

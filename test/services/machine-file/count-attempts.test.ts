@@ -52,7 +52,7 @@ test("a run's report counts the write routes that succeeded, as init does, and n
   });
 });
 
-test("a run that sends one of six write requests reports six writes, of which one worked", () => {
+test("a run that sends only one write request still counts all the service's write routes, with one as working", () => {
   expect(countOf(["notes-2"])).toMatchObject({ count: 6, workedCount: 1 });
 });
 

@@ -49,7 +49,7 @@ test("a race search on a service that crashes at every start stops early and rep
   });
 });
 
-test('the race search reports "could not start" if every request gets 401 or probing the routes timed out', async () => {
+test('the race search reports "could not start" if the service rejects every request or its routes could not be probed in time', async () => {
   const { file, registry } = await serviceOf(
     "refusing",
     'import http from "node:http"; http.createServer((_, reply) => reply.writeHead(401).end()).listen(80);',

@@ -109,10 +109,13 @@ test.each<[AimedFault["on"], string, string[]]>([
   ["self", "node reaches rename", ["node-1@1"]],
   ["receiver", ASK, ["node-2@1"]],
   ["replicas", "node reaches file write", ["node-1@1", "node-2@1"]],
-])('a power cut aimed at "%s" at the step "%s" stops the expected machines', async (on, target, stopped) => {
-  const { crashedAtUs } = await runWith({ effect: "power-cut", on, target });
-  expect([...crashedAtUs.keys()]).toEqual(stopped);
-});
+])(
+  'a power cut aimed at the machine role "%s", triggered by "%s", stops exactly the machines in that role',
+  async (on, target, stopped) => {
+    const { crashedAtUs } = await runWith({ effect: "power-cut", on, target });
+    expect([...crashedAtUs.keys()]).toEqual(stopped);
+  },
+);
 
 test('the fault target "busiest" is the machine that sends the most messages', () => {
   const beat = { name: "node sends beat", timesUs: [], effects: EFFECTS };

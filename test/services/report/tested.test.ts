@@ -32,7 +32,7 @@ test("the summary lists operations that never worked separately from those never
   ]);
 });
 
-test("after only a race search, the summary says that 10 kinds of bugs that need random faults were not looked for", () => {
+test("after only a race search, the summary lists the kinds of bugs that were not looked for", () => {
   const lastLine = (scenario: string) => testedLines([{ ...rowOf([], []), scenario }]).at(-1);
   expect(lastLine("races")).toBe(
     "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as lost writes)",

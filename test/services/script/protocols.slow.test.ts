@@ -6,14 +6,14 @@ import { PROTOCOLS } from "./protocols.ts";
 
 const committers = { machines: { n: program("../../fixtures/exports/commit.mjs", { count: 3 }) } };
 
-describe.each(PROTOCOLS)("$name", ({ system, script, bug }) => {
+describe.each(PROTOCOLS)("the example protocol $name", ({ system, script, bug }) => {
   const options = { scenario: bug.scenario, sweepRunsMax: 0, report: false, onUnchecked() {} } as const;
 
   test(`without its planted bug passes the script ${bug.scenario}`, async () => {
     await simulate({ ...options, system: system(), seeds: 2 }, script);
   });
 
-  test(`fails ${bug.scenario} with its planted bug`, async () => {
+  test(`fails the script ${bug.scenario} with its planted bug`, async () => {
     await expect(simulate({ ...options, system: system({ BUG: "1" }) }, script)).rejects.toThrow(bug.failure);
   });
 });

@@ -36,7 +36,7 @@ test.each<[unknown, unknown, [string, unknown][]]>([
       ["100002", 100_003],
     ],
   ],
-])("ids in %j are matched to those of the first run, %j, as %j", (now, first, expected) => {
+])("the ids in %j are mapped to those of the first run, %j, giving %j", (now, first, expected) => {
   expect([...aliasesBetween(now, first)]).toEqual(expected);
 });
 

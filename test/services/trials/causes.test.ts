@@ -37,7 +37,7 @@ test.each([
   expect(await causesOf({ ...seeded, "POST /a": increment("m", "n") }, accept)).toEqual(expected);
 });
 
-test('suppressing the finding "part-visible after a kill" does not suppress "part-visible after a failed call"', async () => {
+test("suppressing a partial-write finding caused by a kill does not suppress the same one caused by a failed call", async () => {
   const routes: Routes = {
     "GET /a": listing("a", "b"),
     "POST /a": ({ write, body }) => write({ a: body }).then(() => write({ b: body })),

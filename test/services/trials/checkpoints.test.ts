@@ -614,7 +614,7 @@ test("the login step also sends a write that works only once, except when record
   expect([earlier.received.length, current.received.length]).toEqual([1, 0]);
 });
 
-test("the race search orders and ships a product twice so that it can run two returns concurrently", async () => {
+test("the race search sets up two shipped orders in order to race two returns", async () => {
   expect(rivalsIn(await racesOf(SHOP, ...SHOPPING), "takeBack")).toContain(
     "product, order, pay, ship, order, pay, ship: takeBack + takeBack",
   );

@@ -219,7 +219,7 @@ test.each<[string, Data, boolean]>([
   );
 });
 
-test("an idempotency key is taken only from the client's request, and counts as forwarded only in an idempotency header", () => {
+test("an idempotency key counts as forwarded only if the client's key appears in an outgoing idempotency header", () => {
   const keyed = (key: string, from = "clients") =>
     httpCall("/z", { from, headers: { "idempotency-key": key } });
   const ping = { ...keyed("b"), request: { ...keyed("b").request, isHousekeeping: true } };

@@ -55,7 +55,7 @@ test("each database write of a request is tested with every fault, except SIGTER
   ]);
 });
 
-test("in a transaction, faults that leave data stored are injected only at the commit, and a deadlock only at the last write", () => {
+test("in a transaction, faults that can leave data stored are injected only at the commit", () => {
   expect(faultsOf("begin", "w a", "w b", "commit")).toEqual([
     "db w a #0: error lost-request",
     "db w b #0: error deadlock",

@@ -19,7 +19,7 @@ test.each([
   ["keeps its failure", true, ["stays-broken"]],
   ["tries again", false, []],
 ])(
-  "failing a service's first request is reported only if its lazy setup never recovers: one that %s",
+  "a service whose lazy initialization fails is reported only if it never recovers: one that %s",
   async (_, keepsFailure, expected) => {
     const { rules, pairs } = await search("partial-failures", {
       async "POST /a"({ memory, read, write, body }) {

@@ -92,7 +92,7 @@ test("a job that counts its runs neither masks another job's partial failure nor
   expect(await rulesOfJobs("partial-failures", beside(service(MINUTE, guarded)))).toEqual([]);
 });
 
-test("listing a background job's name under `accept` suppresses its race and partial-failure findings", async () => {
+test("listing a background job as accepted suppresses its race and partial-failure findings", async () => {
   const name = "job of api on a";
   const settings = { races: { accept: [`${name} + POST /a`] }, partialFailures: { accept: [name] } };
   expect(await rulesOfJobs("races", service(MINUTE, inTwoSteps), settings)).toEqual([]);
@@ -105,7 +105,7 @@ test.each([
     "these scheduled jobs are not tested, since they were never seen to store anything: job of api on a",
   ],
   [7 * DAY, "a timer is due after more than a day, so its work is not tried"],
-])("a note explains why a job with a period of %i ms is not tested", async (periodMs, note) => {
+])("a note explains why a scheduled job with a period of %i ms is not tested", async (periodMs, note) => {
   expect((await catalogOf("races", service(periodMs, overwrite, []))).notes).toContain(note);
 });
 

@@ -47,7 +47,7 @@ test("a column named id is compared by value if it is the same in two sequential
 test.each([
   [1, 2, 3],
   ["ord_1", "ord_2", "ord_3"],
-])("outcomes are equal even if a sequential id skips a value: %s", (a, b, c) => {
+])("two database outcomes count as equal even if a sequential id skips a value in one: %s", (a, b, c) => {
   const counted = (last: Data): Observation => family(a, last, "none");
   expect(areAlike(counted(b), counted(b), counted(b), counted(c))).toBe(true);
 });

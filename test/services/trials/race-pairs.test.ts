@@ -257,7 +257,7 @@ test("server-error warnings are grouped by database error code, not by HTTP stat
   );
 });
 
-test("a second race is reported even if its outcome includes the damage of the first", async () => {
+test("two interleavings with different damage are both reported, even if the second includes the damage of the first", async () => {
   expect(await rulesOf({ inTurn: counts, race: (nth) => stored(1, 1 + nth) })).toEqual([
     "lost-update",
     "repeated-effect",

@@ -361,7 +361,7 @@ describe("the race and fault searches on unusual services", () => {
     [false, ["reads-fail"]],
     [true, []],
   ])(
-    "reads that fail after a fault are reported only if they work without it (always failing: %s gives %j)",
+    "a read that fails after a fault is reported only if it works without the fault (always fails: %s, findings: %j)",
     async (isAlways, expected) => {
       const { rules } = await search("partial-failures", {
         async "GET /a"({ read, memory }) {

@@ -201,27 +201,24 @@ describe("probing each route before a search", () => {
     ["a quota in the same row", 137, () => 1, 39],
     ["a stock that falls by one", 30, () => -1, 29],
     ["a balance with a cap on each payout", 2550, (amount: number) => -amount, 24],
-  ])(
-    "repeats a request dozens of times to get one short of the limit of %s",
-    async (_, start, stepOf, countBefore) => {
-      const routes: Routes = {
-        "POST /open": ({ write }) => write({ a: { id: 1, n: start, m: 177 } }),
-        async "POST /a"({ read, write, body }) {
-          const [row] = await read("a");
-          if (row === undefined) return 404;
-          const step = stepOf(Number(body["amount"]));
-          const n = Number(row["n"]) + step;
-          return step < -100 || n < 0 || (step > 0 && n > 177) ? 409 : write({ a: { ...row, n } });
-        },
-      };
-      const { survey, of } = await surveyed(
-        routes,
-        sourceOf(routes, ({ amount }) => ({ amount })),
-      );
-      const limits = await survey.limitsOf(of("POST /a"));
-      expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
-    },
-  );
+  ])("repeats a request until it is one short of the limit of %s", async (_, start, stepOf, countBefore) => {
+    const routes: Routes = {
+      "POST /open": ({ write }) => write({ a: { id: 1, n: start, m: 177 } }),
+      async "POST /a"({ read, write, body }) {
+        const [row] = await read("a");
+        if (row === undefined) return 404;
+        const step = stepOf(Number(body["amount"]));
+        const n = Number(row["n"]) + step;
+        return step < -100 || n < 0 || (step > 0 && n > 177) ? 409 : write({ a: { ...row, n } });
+      },
+    };
+    const { survey, of } = await surveyed(
+      routes,
+      sourceOf(routes, ({ amount }) => ({ amount })),
+    );
+    const limits = await survey.limitsOf(of("POST /a"));
+    expect(limits.map(([last]) => last.before.length)).toEqual([1 + countBefore]);
+  });
 
   test("sends an amount of at most 100 to a route that stores more data for larger amounts", async () => {
     let largest = 0;

@@ -366,7 +366,7 @@ test("importing a recording reuses the collection name that the client sent in l
   expect(variables).toEqual({ CACHE_SIM_USER: "marta", CACHE_SIM_PASSWORD: "Hunter2" });
 });
 
-test('a recorded id of 20 from POST /items becomes a reference in a later "item" field, but not in a "count" field', async () => {
+test('a number equal to a created item\'s id becomes a reference in a later "item" field, but not in a "count" field', async () => {
   const { requests } = await written(
     harOf(entry("POST /items", {}, { id: 20 }), entry("POST /orders", { item: 20, count: 20 }, {})),
   );

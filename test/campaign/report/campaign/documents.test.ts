@@ -432,7 +432,7 @@ describe("report output formats", () => {
     expect(summary.match(/^ {2}npx cache-sim replay .*$/gm)).toHaveLength(shownCount);
   });
 
-  test("a known finding counts as new in another scenario, but not when the baseline merely lacks fingerprints", () => {
+  test("a finding from the baseline counts as new when it occurs in another scenario", () => {
     const moved = { ...whole, rows: whole.rows.map((row) => ({ ...row, scenario: "another" })) };
     expect(compareWith(moved, whole).news).toHaveLength(comparison.news.length);
     const plain = whole.rows.map((row) => ({

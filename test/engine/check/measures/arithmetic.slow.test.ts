@@ -147,12 +147,15 @@ describe("measurements across regions", () => {
     ["multi-paxos", "us", 80],
     ["multi-paxos", "eu", 80 + 80],
     ["multi-paxos", "asia", 160 + 160],
-  ])("a write of %s with its leader in %s takes %i ms", async (policy, leader, ms) => {
-    const workload = even(2, { from: "us", mix: { set: 1 } });
-    await expectMeasures(planWith(policy, { ...far, cluster: { leader }, workload }), {
-      "write-p50": [ms, 1],
-    });
-  });
+  ])(
+    "a write under the policy %s with its leader in the region %s takes %i ms",
+    async (policy, leader, ms) => {
+      const workload = even(2, { from: "us", mix: { set: 1 } });
+      await expectMeasures(planWith(policy, { ...far, cluster: { leader }, workload }), {
+        "write-p50": [ms, 1],
+      });
+    },
+  );
 });
 
 describe("measurements under faults", () => {

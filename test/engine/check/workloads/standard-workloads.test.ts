@@ -13,7 +13,7 @@ type Case = readonly [name: string, text: string, verdict: string, anomalies?: r
 
 function cases(all: readonly Case[], options = {}): void {
   for (const [name, text, verdict, anomalies = []] of all) {
-    test(`${name} gets the verdict ${verdict}`, async () => {
+    test(`the history "${name}" gets the verdict ${verdict}`, async () => {
       expect(await judge(text, options)).toMatchObject({ verdict, anomalies });
     });
   }
@@ -77,7 +77,7 @@ describe("a counter history", () => {
     ["with fractions", sequence("add 0.1", "add 0.2") + final("0.30000000000000004"), "valid"],
   ]);
 
-  test("without :final? reads must be linearizable, unless --expect eventual is given", async () => {
+  test("that marks no read as final must be linearizable, unless --expect eventual is given", async () => {
     const text = added + sequence("read -> 1");
     expect(await judge(text)).toMatchObject({
       verdict: "violation",
