@@ -1,5 +1,5 @@
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, symlinkSync } from "node:fs";
+import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { execute, root } from "../support/cli.ts";
@@ -8,7 +8,7 @@ import { type Files, writeProject } from "../support/project.ts";
 
 const JEST = join(root, "test/clients/node_modules/jest/bin/jest.js");
 
-/** A project with the packed tarball. Its dependencies are those of this checkout. */
+/** A project with the packed tarball. The dependencies that it does not bundle are linked from this checkout. */
 function projectWith(files: Files): string {
   const cwd = writeProject(files);
   const installed = join(cwd, "node_modules/cache-sim");
@@ -18,7 +18,11 @@ function projectWith(files: Files): string {
     encoding: "utf8",
   });
   execFileSync("tar", ["xzf", packed.trim(), "-C", installed, "--strip-components=1"], { cwd });
-  symlinkSync(join(root, "node_modules"), join(installed, "node_modules"));
+  for (const name of ["fast-check", "@rolldown"]) {
+    const link = join(installed, "node_modules", name);
+    rmSync(link, { recursive: true, force: true });
+    symlinkSync(join(root, "node_modules", name), link);
+  }
   return cwd;
 }
 
