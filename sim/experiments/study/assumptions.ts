@@ -3,7 +3,7 @@ import { networkText } from "../../campaign/report/run/plan-summary.ts";
 import { counted } from "../../campaign/report/text/units.ts";
 import { listed } from "../../engine/check/wording.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
-import { clientCounts } from "../../engine/plan/scenario/client-places.ts";
+import { clientCounts, sharesOf } from "../../engine/plan/scenario/client-places.ts";
 import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { isSecret, isSecretName } from "../../engine/text/secret-names.ts";
@@ -97,7 +97,8 @@ function roundTripsText(roundTrips: Readonly<Record<string, Readonly<Record<stri
 }
 
 function workloadText(scenario: Scenario): string {
-  const { rate, clients, operations, keys, sample, mix, deadlineMs, trace, from = [] } = scenario.workload;
+  const { rate, clients, operations, keys, sample, mix, deadlineMs, trace } = scenario.workload;
+  const from = sharesOf(scenario.workload.from);
   const rates = rate === undefined ? [] : [rate, ...(rate.changes ?? [])].map(({ perSecond }) => perSecond);
   const load =
     rate === undefined

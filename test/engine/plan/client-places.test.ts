@@ -1,5 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { knownNames } from "../../../sim/cli/known.ts";
+import { clientPlaces, sharesOf } from "../../../sim/engine/plan/scenario/client-places.ts";
 import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import { checkPlan } from "../../../sim/engine/plan/load/load-plan-check.ts";
 import { checkScenario } from "../../../sim/engine/plan/scenario/scenario-check.ts";
@@ -74,4 +75,12 @@ describe("a client in a region without machines", () => {
     const measure = await measuring(planWith("abd", fields));
     expect(await measure("read-p50")).toBeCloseTo(220 + 2, 1);
   });
+});
+
+test("a parsed scenario keeps workload.from as a list of names, which programs may read and replace", () => {
+  expect(clientPlaces.parse(["eu", "us", "eu"])).toEqual(["eu", "us", "eu"]);
+  expect(sharesOf(clientPlaces.parse({ eu: "70%", us: "30%", asia: "0%" }))).toEqual([
+    { place: "eu", share: 0.7 },
+    { place: "us", share: 0.3 },
+  ]);
 });

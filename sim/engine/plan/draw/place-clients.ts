@@ -2,14 +2,15 @@ import { lastingMembers, membersAtFirst, movesMachines } from "../../contract/me
 import type { Plan } from "../../contract/plan.ts";
 import type { Workload } from "../../contract/workload.ts";
 import { ANYWHERE, createPlaces, machinesAt } from "../../world/network/places.ts";
-import { clientCounts } from "../scenario/client-places.ts";
+import { clientCounts, sharesOf } from "../scenario/client-places.ts";
 import { latenciesFrom, roundTripMs } from "../scenario/scenario-regions.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 
 /** Assigns each client to a machine. The places take turns, as do the machines of a place. */
 export function placeClients(scenario: Scenario, changes: Plan["changes"], api: Workload): Plan["clients"] {
   const { cluster, workload } = scenario;
-  const { from = [{ place: ANYWHERE, share: 1 }], clients, clientMachines } = workload;
+  const { clients, clientMachines } = workload;
+  const from = sharesOf(workload.from ?? [ANYWHERE]);
   const eligible =
     api.machines ?? (workload.isOnSpares === true ? cluster.machines : membersAtFirst(scenario));
   const machines = movesMachines({ cluster, changes }) ? lastingMembers({ cluster, changes }) : eligible;

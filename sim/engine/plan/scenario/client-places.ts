@@ -15,26 +15,34 @@ const SHARE_ERROR_MAX = 0.005;
 
 const placeName = z.string().min(1).max(64);
 
-export const clientPlaces = z
-  .union([placeName, z.array(placeName).min(1).max(1000), z.record(placeName, share)], {
-    error: "expected a place, a list of places, or their shares such as { eu: 70%, us: 30% }",
-  })
-  .transform((given): ClientPlace[] => {
-    if (typeof given === "string") return [{ place: given, share: 1 }];
-    if (!Array.isArray(given))
-      return Object.entries(given).flatMap(([place, part]) => (part > 0 ? { place, share: part } : []));
-    const repeats = [...groupBy(given, (place) => place)];
-    return repeats.map(([place, { length }]) => ({ place, share: length / given.length }));
-  })
+const shares = z
+  .record(placeName, share)
   .refine(
-    (places) => Math.abs(sumOf(places, (each) => each.share) - 1) <= SHARE_ERROR_MAX * places.length,
+    (given) =>
+      Math.abs(sumOf(Object.values(given), Number) - 1) <= SHARE_ERROR_MAX * Object.keys(given).length,
     "expected shares that add up to 100%",
   );
 
+/** Parses `workload.from` into a list of places. Shares become repeated entries, one for each 0.1%. */
+export const clientPlaces = z
+  .union([placeName, z.array(placeName).min(1).max(1000), shares], {
+    error: "expected a place, a list of places, or their shares such as { eu: 70%, us: 30% }",
+  })
+  .transform((given): string[] => {
+    if (typeof given === "string" || Array.isArray(given)) return [given].flat();
+    return Object.entries(given).flatMap(([place, part]) =>
+      Array<string>(Math.ceil(part * 1000 - 1e-6)).fill(place),
+    );
+  });
+
+/** The distinct places of `workload.from`, each with its share of the entries. */
+export function sharesOf(from: readonly string[] = []): ClientPlace[] {
+  return Array.from(groupBy(from, String), ([place, { length }]) => ({ place, share: length / from.length }));
+}
+
 /** The number of clients in each place, by the largest remainder method. */
 export function clientCounts(places: readonly ClientPlace[], clients: number): number[] {
-  const total = sumOf(places, (each) => each.share);
-  const exact = places.map((each) => (clients * each.share) / total);
+  const exact = places.map((each) => clients * each.share);
   const left = clients - sumOf(exact, Math.floor);
   const remainders = exact
     .map((count, index) => ({ index, rest: count % 1 }))
@@ -45,10 +53,9 @@ export function clientCounts(places: readonly ClientPlace[], clients: number): n
 
 /** The smallest number of clients, from `least` on, that gives each place its share and at least one client. */
 export function fittingClientCount(places: readonly ClientPlace[], least: number): number {
-  const total = sumOf(places, (each) => each.share);
   for (let clients = least; clients < CLIENTS_MAX; clients++) {
     const counts = clientCounts(places, clients);
-    const errors = places.map((each, index) => (counts[index] ?? 0) / clients - each.share / total);
+    const errors = places.map((each, index) => (counts[index] ?? 0) / clients - each.share);
     if (!counts.includes(0) && errors.every((error) => Math.abs(error) <= SHARE_ERROR_MAX)) return clients;
   }
   return CLIENTS_MAX;

@@ -29,7 +29,7 @@ import { aimsAtLeader } from "../../world/faults/leader-faults.ts";
 import { type FaultSpec, windowOf } from "./scenario-faults.ts";
 import { MIX_NAMES, MODEL_DEADLINE_MS } from "./scenario-workload.ts";
 import { isMeasurement, minorityOf, promisedDriftPpm, type Scenario } from "./scenario.ts";
-import { divisionProblem } from "./client-places.ts";
+import { divisionProblem, sharesOf } from "./client-places.ts";
 import { regionNames, roundTripMs } from "./scenario-regions.ts";
 import { checkOrigin } from "./scenario-check-origin.ts";
 import { OPERATIONS_MAX } from "../../contract/traffic.ts";
@@ -218,9 +218,9 @@ function checkLocations(scenario: Scenario): ContentProblem[] {
         ]
       : [];
   };
-  const { from = [], clients } = workload;
+  const from = sharesOf(workload.from);
   const clientRegions = regionsWithoutMachines(scenario);
-  const division = from.length === 0 ? null : divisionProblem(from, clients);
+  const division = from.length === 0 ? null : divisionProblem(from, workload.clients);
   return [
     ...from.flatMap(({ place }) => (clientRegions.includes(place) ? [] : check(["workload", "from"], place))),
     ...(division === null ? [] : [problem(["workload", "from"], division)]),

@@ -1,4 +1,4 @@
-import { clientPlaces, fittingClientCount } from "./client-places.ts";
+import { clientPlaces, fittingClientCount, sharesOf } from "./client-places.ts";
 import { z } from "zod";
 import { CALLS } from "../../contract/plan.ts";
 import {
@@ -270,7 +270,7 @@ export function workloadFrom(input: z.infer<typeof scenarioWorkload>, isMeasurem
   // If the rate alone decides the load, adding clients changes nothing but the shares.
   const mayAddClients = clients > 0 && input.rate !== undefined && (input.operations ?? trace) === undefined;
   return {
-    clients: from !== undefined && mayAddClients ? fittingClientCount(from, clients) : clients,
+    clients: from !== undefined && mayAddClients ? fittingClientCount(sharesOf(from), clients) : clients,
     /** The number of operations per client. With a rate, this is only an upper limit. */
     operations:
       input.operations ??
