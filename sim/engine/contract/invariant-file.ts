@@ -27,7 +27,7 @@ export interface OwnInvariant {
   readonly isUnconditional?: boolean;
   /** True if cutting a run short can never cause a violation. */
   readonly isPrefixClosed?: boolean;
-  readonly dependsOnClocks?: boolean;
+  readonly dependsOnClocks?: boolean | "indirectly";
   /** Returns the violations in a run. It must be pure: the same record gives the same violations in the same order. */
   check(run: RunRecord): readonly OwnViolation[];
 }
@@ -54,7 +54,7 @@ const invariantSchema = z.looseObject({
   summary: oneLineText,
   isUnconditional: z.boolean().optional(),
   isPrefixClosed: z.boolean().optional(),
-  dependsOnClocks: z.boolean().optional(),
+  dependsOnClocks: z.union([z.boolean(), z.literal("indirectly")]).optional(),
   check: aFunction,
 });
 

@@ -187,7 +187,7 @@ describe("the summary of a campaign", () => {
   test("says PARTIAL for an interrupted campaign", () => {
     expect(
       campaignSummary(
-        { ...report, isComplete: false, stoppedBy: "signal" as const },
+        { ...report, stoppedBy: "signal" as const },
         { news: [], known: [], keptPlans: [] },
         page(80),
       ),

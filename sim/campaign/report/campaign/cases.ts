@@ -175,7 +175,7 @@ export function findingCommand(
   invariantFiles: readonly string[] = isInvariantFile(name) ? [name] : [],
 ): string {
   if (savedPlan !== undefined)
-    return commandLine(["npx", "cache-sim", "replay", `reports/findings/${savedPlan}`, ...flags]);
+    return commandLine(["npx", "cache-sim", "replay", `reports/findings/${savedPlan}`]);
   const named = violation?.isLater === true && invariantFiles.length === 0 ? [name] : invariantFiles;
   const invariants = named.flatMap((each) => ["--invariant", each]);
   return replayCommand(file, { policy, system }, seed, [
