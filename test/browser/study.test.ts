@@ -48,7 +48,15 @@ describeInBrowser("the page of a study, from a file", () => {
     for (const name of ["near, partitions", "far, partitions"]) {
       const section = page.locator("section", { has: page.getByRole("heading", { name, exact: true }) });
       expect(await section.locator("tbody tr").count()).toBe(2);
-      expect(await section.locator("figure").count()).toBe(7);
+      // The chart of stale hits follows only if there was one.
+      expect((await section.locator("figcaption").allTextContents()).slice(0, 6)).toEqual([
+        "Goodput over time",
+        "Hit ratio over time",
+        "Median latency over time",
+        "p99 latency over time",
+        "Latency of reads",
+        "Latency of writes",
+      ]);
       expect(await section.locator("rect.band").count()).toBeGreaterThan(10);
     }
     expect(complaints).toEqual([]);

@@ -77,7 +77,7 @@ test("a policy comparison claims no throughput advantage unless it holds in ever
     "sweeps: { s: { plots: [throughput], points: { busy: {}, idle: { workload: { think: 50ms } }, assumed: { cpu: { operation: 1ms } } } } }";
   const { stdout } = await explore(studyWith(CALIBRATED, "abd, raft", undefined, sweeps));
   expect(flat(stdout)).toContain(
-    "worse in read-p50, and not significantly better in any measure, under s busy; s idle.",
+    "worse in read-p50 and cpu-time, and not significantly better in any measure, under s busy; s idle.",
   );
   expect(flat(stdout)).toContain("abd 1000/s, not calibrated");
 });
