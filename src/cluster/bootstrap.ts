@@ -27,32 +27,11 @@ export interface FoundingView {
   readonly isOver: (incarnation: NodeIncarnation) => boolean;
 }
 
-export interface Founding {
+export class Founding {
   /**
    * This node's own offer to found a cluster, or null. The node announces it to its peers, together with the offer that it has
    * accepted.
    */
-  readonly offer: Offer | null;
-  readonly accepted: Acceptance | null;
-  /**
-   * Advances the founding protocol. Call it after each change, and periodically.
-   * @returns the founders if this node must found the cluster now, and otherwise null
-   */
-  step(nowMs: number, view: FoundingView): readonly NodeIncarnation[] | null;
-  /**
-   * Returns the founders of the cluster that a running node announces. A proposer that crashes before announcing recovers the
-   * cluster from its disk, but not the list of founders. The other founders would then consider themselves members with lost
-   * disks, and wait for each other forever. To prevent that, they recognize the first configuration of the offer that they
-   * accepted.
-   */
-  foundersOf(notice: Pick<Notice, "configuration" | "founders">): readonly NodeIncarnation[];
-}
-
-export function createFounding(self: NodeIncarnation, expected: number): Founding {
-  return new Founder(self, expected);
-}
-
-class Founder implements Founding {
   offer: Offer | null = null;
   accepted: Acceptance | null = null;
   private readonly self: NodeIncarnation;
@@ -72,6 +51,10 @@ class Founder implements Founding {
     this.expected = expected;
   }
 
+  /**
+   * Advances the founding protocol. Call it after each change, and periodically.
+   * @returns the founders if this node must found the cluster now, and otherwise null
+   */
   step(nowMs: number, view: FoundingView): readonly NodeIncarnation[] | null {
     const { linked } = view;
     this.release(view);
@@ -107,6 +90,12 @@ class Founder implements Founding {
     return this.step(nowMs, view);
   }
 
+  /**
+   * Returns the founders of the cluster that a running node announces. A proposer that crashes before announcing recovers the
+   * cluster from its disk, but not the list of founders. The other founders would then consider themselves members with lost
+   * disks, and wait for each other forever. To prevent that, they recognize the first configuration of the offer that they
+   * accepted.
+   */
   foundersOf({
     configuration,
     founders,

@@ -30,10 +30,6 @@ export interface CallsOptions extends Omit<CallHost, "onGiveUp"> {
   readonly given: readonly Endpoint[];
 }
 
-export function createCalls(options: CallsOptions): Calls {
-  return new Calls(options);
-}
-
 export class Calls {
   private readonly host: CallHost;
   private readonly given: readonly Endpoint[];

@@ -3,7 +3,7 @@ import { type Configuration, firstConfiguration, nodesOf } from "../base/configu
 import type { PolicyParameters } from "../base/policy-parameters.ts";
 import { type CallStatus, hasSuccessor } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
-import { createFounding, type FoundingView } from "./bootstrap.ts";
+import { Founding, type FoundingView } from "./bootstrap.ts";
 import { drawClusterId } from "./cluster-identity.ts";
 import type { LogDefect } from "./log-verdict.ts";
 import type { Mesh } from "./mesh.ts";
@@ -157,7 +157,7 @@ function foundingViewOf(options: SeekingOptions): FoundingView {
 export function createSeeking(options: SeekingOptions): () => Discovery | null {
   const { clock, self, zone, terms, expected, neighbours, onProblem } = options;
   const { mesh } = neighbours;
-  const founding = createFounding(self, expected);
+  const founding = new Founding(self, expected);
   const throwIfRejected = createRejectionCheck(clock, mesh);
   const startedMs = clock.now().monoMs;
   let reportedMs = startedMs + PATIENCE_MS.first - PATIENCE_MS.again;

@@ -50,10 +50,6 @@ export interface MaintenanceOptions extends MemberChangesOptions {
   readonly graceMs: number;
 }
 
-export function createMaintenance(options: MaintenanceOptions): Maintenance {
-  return new Maintenance(options);
-}
-
 export class Maintenance {
   private readonly options: MaintenanceOptions;
   private readonly strangerMs: number;

@@ -19,7 +19,7 @@ import type { Transport } from "../wire/transport/transport.ts";
 import { WIRE_FORMATS } from "../wire/codec.ts";
 import { type ClusterTransport, createClusterTransport } from "./cluster-transport.ts";
 import { handoverTimeout, LEAVE_MS } from "./handing-over.ts";
-import { createNeighbours, type Neighbours } from "./neighbours.ts";
+import { Neighbours } from "./neighbours.ts";
 import type { NodeIncarnation, Terms } from "./notice.ts";
 import { createProblemReport, type Problem } from "./problems.ts";
 import { NO_RECOVERY, RecoveryState } from "./recovery.ts";
@@ -33,7 +33,7 @@ import { createPeerScreen } from "./foreign-peers.ts";
 import { createSeeking, type Discovery, PATIENCE_MS, seekCluster } from "./discovery.ts";
 import type { Connection, Endpoint, Listener, Sockets } from "./sockets.ts";
 import { createSteps, type Steps } from "./steps.ts";
-import { createMaintenance, POLL_MS, type Maintenance } from "./maintenance.ts";
+import { Maintenance, POLL_MS } from "./maintenance.ts";
 import { createRejectionCheck } from "./compatibility.ts";
 
 /** The interval between periodic steps while a node looks for a cluster, and while it runs in one. Events also trigger steps. */
@@ -237,7 +237,7 @@ class ClusterMember {
     const members = configuration.members.map(({ id }) => id);
     opened.node.emit({ type: "cache.cluster.joined", operation: null, members, isFounder: isFirst });
     const cache = cacheOf(PARTS, opened.node, opened.resolved);
-    const maintenance = createMaintenance({
+    const maintenance = new Maintenance({
       ...options,
       clock,
       self,
@@ -334,7 +334,7 @@ class ClusterMember {
     const { sockets, random, secret, advertise, cache } = options;
     const { keyBytesMax = DEFAULT_LIMITS.keyBytesMax, valueBytesMax = DEFAULT_LIMITS.valueBytesMax } =
       cache.limits ?? {};
-    return createNeighbours(
+    return new Neighbours(
       {
         sockets,
         clock: this.clock,

@@ -5,7 +5,7 @@
 import { type Clock, inBackground, type TimerHandle } from "@phyxius/clock";
 import type { Hooks } from "../base/hooks.ts";
 import type { Secret } from "./authentication.ts";
-import { type CallStatus, type Calls, createCalls } from "./calls.ts";
+import { type CallStatus, Calls } from "./calls.ts";
 import { EarlyMessages } from "./early-messages.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import type { FrameStream } from "./frame-stream.ts";
@@ -49,10 +49,6 @@ export interface MeshListener {
   readonly onCalls: () => void;
 }
 
-export function createMesh(options: MeshOptions, listener: MeshListener): Mesh {
-  return new Mesh(options, listener);
-}
-
 export class Mesh {
   private readonly options: MeshOptions;
   private readonly listener: MeshListener;
@@ -83,7 +79,7 @@ export class Mesh {
       onProblem: listener.onProblem,
       hooks: options.hooks,
     });
-    this.dialer = createCalls({
+    this.dialer = new Calls({
       sockets,
       clock,
       random,

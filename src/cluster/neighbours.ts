@@ -3,7 +3,7 @@ import type { Configuration } from "../base/configuration.ts";
 import type { ControlMessage } from "./control-messages.ts";
 import { haveOtherIdentities } from "./identity.ts";
 import { isLoopback, nameOfEndpoint, readEndpoint } from "./endpoints.ts";
-import { createMesh, type Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
+import { Mesh, type MeshListener, type MeshOptions } from "./mesh.ts";
 import { type NodeIncarnation, type Notice, noticeOf } from "./notice.ts";
 import type { RecoveryState } from "./recovery.ts";
 import type { Endpoint } from "./sockets.ts";
@@ -29,10 +29,6 @@ export interface NeighboursListener extends Pick<MeshListener, "onMessage" | "on
 
 type NeighboursOptions = MeshOptions & Pick<Notice, "isInMemory"> & { readonly recovery: RecoveryState };
 
-export function createNeighbours(options: NeighboursOptions, listener: NeighboursListener): Neighbours {
-  return new Neighbours(options, listener);
-}
-
 export class Neighbours {
   readonly mesh: Mesh;
   private readonly options: NeighboursOptions;
@@ -52,7 +48,7 @@ export class Neighbours {
     this.listener = listener;
     this.self = { ...options.self, clusterId: options.self.clusterId ?? null, isRunning: false };
     const meshOptions = { ...options, self: this.self };
-    this.mesh = createMesh(meshOptions, {
+    this.mesh = new Mesh(meshOptions, {
       ...listener,
       onMessage: (from, message) => {
         if (this.ignored.size === 0 || !this.ignored.has(from)) listener.onMessage(from, message);

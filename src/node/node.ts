@@ -16,7 +16,7 @@ import type { Operations } from "../operations/operations.ts";
 import { abd } from "../policies/abd.ts";
 import type { PolicyNode } from "../policies/policy.ts";
 import type { Arrival } from "../replication/membership/arrival.ts";
-import { createChangeLog } from "../replication/near/change-log.ts";
+import { ChangeLog } from "../replication/near/change-log.ts";
 import type { RepairHost } from "../replication/repair/repair.ts";
 import { type Background, startBackground } from "../replication/repair/start.ts";
 import { takeAll } from "../replication/repair/take-all.ts";
@@ -146,7 +146,7 @@ function createContext(
     resolved.ttlMode === "relative"
       ? createRelativeTtlClock(clock, resolved.clockDriftPpm)
       : createAbsoluteTtlClock(clock, resolved.clockSkewMs, expiringRecords);
-  const changes = createChangeLog(clock, resolved.incarnation, resolved.limits.valueBytesMax, hooks);
+  const changes = new ChangeLog(clock, resolved.incarnation, resolved.limits.valueBytesMax, hooks);
   const log = recovered?.log ?? null;
   return {
     options,

@@ -2,7 +2,7 @@ import type { Clock } from "@phyxius/clock";
 import type { Pulls } from "../replication/repair/pulls.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { Hooks } from "../base/hooks.ts";
-import { type Arrival, createArrival } from "../replication/membership/arrival.ts";
+import { Arrival } from "../replication/membership/arrival.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import { isGenerationKey } from "../base/key-names.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
@@ -97,7 +97,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const quorum = policy.acknowledgedBy?.(replication, parameters) ?? 1;
   const blankMs = Math.max(START_OVER_ROUNDS.blank * timing.repairMs, 2 * timing.deadlineMs);
   const partialMs = START_OVER_ROUNDS.partial * timing.repairMs;
-  const arrival = createArrival({
+  const arrival = new Arrival({
     self,
     clock: options.clock,
     rpc,

@@ -5,7 +5,7 @@ import { countLoadError, countLoading, failureKind } from "../base/observe/count
 import { LoadError, LoadShedError, messageOf, StoppedError, UnavailableError } from "../base/errors.ts";
 import { type GenerationNow, generationsOf } from "./tags.ts";
 import { createLoadFailures, type LoadFailures } from "./load-failures.ts";
-import { createLoadLimiter, type LoadLimiter } from "./load-limiter.ts";
+import { LoadLimiter } from "./load-limiter.ts";
 import type { LoadRequest } from "./load-request.ts";
 import { createLoadWaits, type LoadWaits } from "./load-waits.ts";
 import type { Found } from "../policies/policy.ts";
@@ -85,7 +85,7 @@ export class Flights {
     this.options = options;
     this.waits = createLoadWaits(hooks);
     this.failures = createLoadFailures(clock, sizeOf(hooks, "failedLoads"));
-    const limiter = Number.isFinite(limits.loadsMax) ? createLoadLimiter(limits, this.waits) : null;
+    const limiter = Number.isFinite(limits.loadsMax) ? new LoadLimiter(limits, this.waits) : null;
     this.limiter = limiter;
     this.runLoader = createRunLoader(node, this.waits, limits);
     if (limiter !== null) hooks.holds?.("entries of the load limiter", () => limiter.size());

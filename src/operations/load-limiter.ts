@@ -8,23 +8,6 @@ import { LoadShedError } from "../base/errors.ts";
 import type { Limits } from "../base/options.ts";
 import type { LoadWaits } from "./load-waits.ts";
 
-export interface LoadLimiter {
-  /**
-   * Returns null if the load may start now, and otherwise a promise of its turn.
-   *
-   * @param batch loads with the same batch share one loader call, and so one slot
-   * @throws LoadShedError, also through the promise
-   */
-  acquire(load: number, key: string, batch: object | undefined): Promise<void> | null;
-  /** Frees the load's slot or its place in the queue. Does nothing for a load that was shed. */
-  release(load: number): void;
-  /** Registers a caller that waits for the key, and returns a function that unregisters it. Only loads with a caller are queued. */
-  addCaller(key: string): () => void;
-  rejectQueued(error: Error): void;
-  /** The total number of entries in the limiter's tables, which is 0 when no load is running. */
-  size(): number;
-}
-
 interface LoaderCall {
   readonly id: object | number;
   readonly loads: Set<number>;
@@ -50,11 +33,7 @@ interface Demand {
 
 type LoadLimits = Pick<Limits, "loadsMax" | "queuedLoadsMax">;
 
-export function createLoadLimiter(limits: LoadLimits, waits: Pick<LoadWaits, "caller">): LoadLimiter {
-  return new SlotLimiter(limits, waits);
-}
-
-class SlotLimiter implements LoadLimiter {
+export class LoadLimiter {
   private readonly limits: LoadLimits;
   private readonly waits: Pick<LoadWaits, "caller">;
   private readonly callsById = new Map<LoaderCall["id"], LoaderCall>();
@@ -69,6 +48,12 @@ class SlotLimiter implements LoadLimiter {
     this.waits = waits;
   }
 
+  /**
+   * Returns null if the load may start now, and otherwise a promise of its turn.
+   *
+   * @param batch loads with the same batch share one loader call, and so one slot
+   * @throws LoadShedError, also through the promise
+   */
   acquire(load: number, key: string, batch: object | undefined): Promise<void> | null {
     const id = batch ?? load;
     const call: LoaderCall = this.callsById.get(id) ?? {
@@ -87,6 +72,7 @@ class SlotLimiter implements LoadLimiter {
     return turn;
   }
 
+  /** Frees the load's slot or its place in the queue. Does nothing for a load that was shed. */
   release(load: number): void {
     const call = this.callsByLoad.get(load);
     if (call === undefined) return;
@@ -109,6 +95,7 @@ class SlotLimiter implements LoadLimiter {
     if (next !== undefined) this.start(next, []);
   }
 
+  /** Registers a caller that waits for the key, and returns a function that unregisters it. Only loads with a caller are queued. */
   addCaller(key: string): () => void {
     const demand: Demand = this.demands.get(key) ?? { callers: 0, loaders: [], queued: new Map() };
     this.demands.set(key, demand);
@@ -135,6 +122,7 @@ class SlotLimiter implements LoadLimiter {
     for (const demand of this.demands.values()) this.drop(demand, error);
   }
 
+  /** The total number of entries in the limiter's tables, which is 0 when no load is running. */
   size(): number {
     return (
       this.callsById.size + this.callsByLoad.size + this.demands.size + this.queue.size + this.slotsInUse

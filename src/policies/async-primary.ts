@@ -26,7 +26,7 @@ import type { Operation } from "../replication/operation.ts";
 import { countDeposed, countTakeover } from "../base/observe/counting.ts";
 import { type AskPrimary, createAsking } from "./primary/asking.ts";
 import { epochOf } from "./primary/epochs.ts";
-import { createLeadership, type Leadership } from "./primary/leadership.ts";
+import { Leadership } from "./primary/leadership.ts";
 import { type PrimaryReply, type AskKind, isAsk, readAsk, readBase, readEpoch } from "./primary/messages.ts";
 import { createServing } from "./primary/serving.ts";
 import { createWriteStream, type WriteStream } from "./primary/stream.ts";
@@ -108,7 +108,7 @@ type Written = Extract<PrimaryReply, { readonly version: string | null }> & {
 function createAsyncPrimary(kit: PolicyKit): PolicyNode {
   const { self, ttl, membership, state, hooks } = kit;
   const forwarder = new Forwarder(kit);
-  const leadership = createLeadership({
+  const leadership = new Leadership({
     kit,
     isSuspected: (node) => state.deref().nodes.get(node)?.isSuspected === true,
     onTakenOver(key, epoch, isHandedOver) {

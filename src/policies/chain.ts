@@ -11,7 +11,7 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import { createCoordinator } from "./chain/coordinator.ts";
 import { createLeases, EXPIRY_MS } from "./chain/leases.ts";
 import { createProbes } from "./chain/probes.ts";
-import { createReplica } from "./chain/replica.ts";
+import { Replica } from "./chain/replica.ts";
 import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
 import { REGISTER_PROMISES, STANDARD_FEATURES, tombstoneClockBounds } from "./guarantees.ts";
@@ -56,7 +56,7 @@ export const chain: Policy = {
     const leases = createLeases(kit);
     const probes = createProbes(kit);
     const requests = createRequests(kit, probes);
-    const replica = createReplica(kit, leases, requests.onEnd);
+    const replica = new Replica(kit, leases, requests.onEnd);
     return {
       ...createCoordinator(kit, requests),
       termLed: (key) => (kit.membership.ownersOf(key)[0] === kit.self ? kit.membership.epoch : null),

@@ -24,7 +24,7 @@ import { readAnswer } from "./paxos/messages.ts";
 import { PAXOS_PARTS, type PaxosParts } from "./paxos/parts.ts";
 import { createChanges, foundIn } from "./register/changes.ts";
 import { createPuts } from "./register/puts.ts";
-import { createRegister } from "./paxos/register.ts";
+import { Register } from "./paxos/register.ts";
 import { createSharedReads } from "./paxos/shared-reads.ts";
 import type { Found, Policy, PolicyNode } from "./policy.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
@@ -67,7 +67,7 @@ export function createPaxos(kit: PolicyKit, parts: PaxosParts): PolicyNode {
   const promises = parts.createPromises(store, sizeOf(hooks, "promisedKeys"), kit.votes, kit.failStop);
   const acceptor = parts.createAcceptor(kit, promises, ballots.note);
   const proposer = parts.createProposer(kit, ballots, promises.lowest);
-  const register = createRegister(kit, proposer, promises.lowest, parts);
+  const register = new Register(kit, proposer, promises.lowest, parts);
   const put = createPuts({ change: register.change.bind(register) }, hooks);
   const read = createSharedReads(clock, kit.timing.retryMs, (operation) => register.read(operation), hooks);
   const alone = createAlone(kit, ballots, promises, (key) => register.isFree(key), parts);

@@ -4,7 +4,7 @@ import { type CacheError, IndeterminateError } from "../base/errors.ts";
 import type { HitSource } from "../base/observe/events.ts";
 import { forgottenBy, forgottenVersion } from "../replication/quorum/forgotten.ts";
 import type { QuorumCall } from "../replication/quorum/quorum-call.ts";
-import { createHybridClock, type HybridClock } from "../replication/quorum/hybrid-clock.ts";
+import { HybridClock } from "../replication/quorum/hybrid-clock.ts";
 import {
   createLateAnswers,
   type LateAnswers,
@@ -36,7 +36,7 @@ interface Newest {
 
 export function createQuorum(kit: PolicyKit): PolicyNode {
   const { clock, ttl, timing } = kit;
-  const stamps = createHybridClock({
+  const stamps = new HybridClock({
     nowMs: () => clock.now().wallMs,
     latestMs: wallNotSetBack(clock, timing.stampAheadMs),
     aheadMsMax: timing.stampAheadMs,

@@ -12,7 +12,7 @@ import { after } from "../base/timers.ts";
 import { Batches } from "./batches.ts";
 import type { Client } from "./client.ts";
 import { CommandWindow } from "./command-window.ts";
-import { createCommands } from "./commands/index.ts";
+import { Commands } from "./commands/index.ts";
 import { ClientConnection, type ConnectionParts } from "./connection.ts";
 import { isSecret } from "./digests.ts";
 import { namespaceOf } from "./databases.ts";
@@ -125,7 +125,7 @@ export async function startServer(options: ServerOptions): Promise<CacheServer> 
   const { clock, counts, messages, tracking } = host;
   const parts: ConnectionParts = {
     host,
-    commands: createCommands(host),
+    commands: new Commands(host),
     limits: requestLimitsOf(options),
     window: new CommandWindow(),
     soon: createSoon(clock),

@@ -14,7 +14,7 @@ import { asyncPrimary } from "../../src/policies/async-primary.ts";
 import { abd } from "../../src/policies/abd.ts";
 import type { Policy } from "../../src/policies/policy.ts";
 import type { PolicyKit } from "../../src/replication/policy-kit.ts";
-import { createLeadership } from "../../src/policies/primary/leadership.ts";
+import { Leadership } from "../../src/policies/primary/leadership.ts";
 import { counterAt } from "../../src/policies/primary/epochs.ts";
 
 const NODES = ["n1", "n2", "n3"];
@@ -129,7 +129,7 @@ describe("a node with a violated invariant", () => {
     };
     const wrong = start("n1", {}, { policy });
     if (kit === undefined) throw new Error("no policy was made");
-    const leadership = createLeadership({
+    const leadership = new Leadership({
       kit,
       isSuspected: () => false,
       onTakenOver() {},

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { createFounding } from "../../src/cluster/bootstrap.ts";
+import { Founding } from "../../src/cluster/bootstrap.ts";
 import type { Notice } from "../../src/cluster/notice.ts";
 
 const self = { name: "n2", life: 7 };
@@ -11,7 +11,7 @@ const announced = (epoch: number, ...names: string[]) => ({
 });
 
 test("a node counts itself as a founder of a cluster only if it accepted exactly that initial member list", () => {
-  const founding = createFounding(self, 2);
+  const founding = new Founding(self, 2);
   expect(founding.foundersOf(announced(1, "n1", "n2"))).toEqual([]);
 
   const notice = { stage: "seeking", offer: { number: 1, founders } } as unknown as Notice;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { describe, expect, test } from "vitest";
-import { createHybridClock } from "../../src/replication/quorum/hybrid-clock.ts";
+import { HybridClock } from "../../src/replication/quorum/hybrid-clock.ts";
 import { assertOrder } from "../support/assert-order.ts";
 
 fc.configureGlobal({ seed: 20_251_122 });
@@ -9,7 +9,7 @@ fc.configureGlobal({ seed: 20_251_122 });
 /** A clock whose wall a test sets by hand. */
 function clockAt(wallMs: number, aheadMsMax = 500) {
   const wall = { ms: wallMs };
-  return { wall, clock: createHybridClock({ nowMs: () => wall.ms, aheadMsMax }) };
+  return { wall, clock: new HybridClock({ nowMs: () => wall.ms, aheadMsMax }) };
 }
 
 describe("a hybrid clock", () => {
@@ -70,8 +70,8 @@ describe("a hybrid clock", () => {
       fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
         let trueMs = 10_000;
         const errors = [0, 0, 0];
-        const clocks = errors.map((_, node) =>
-          createHybridClock({ nowMs: () => trueMs + (errors[node] as number), aheadMsMax: 100 }),
+        const clocks = errors.map(
+          (_, node) => new HybridClock({ nowMs: () => trueMs + (errors[node] as number), aheadMsMax: 100 }),
         );
         for (const { from, to, passedMs, error } of steps) {
           trueMs += passedMs;

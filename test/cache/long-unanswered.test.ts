@@ -1,11 +1,11 @@
 import { createControlledClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
 import { createLongUnanswered } from "../../src/wire/transport/long-unanswered.ts";
-import { createPendingCalls } from "../../src/wire/transport/pending-calls.ts";
+import { PendingCalls } from "../../src/wire/transport/pending-calls.ts";
 
 test("the count of overdue requests includes only pending requests that have waited a long time", () => {
   const clock = createControlledClock();
-  const pending = createPendingCalls<object>();
+  const pending = new PendingCalls<object>();
   let lastRequest = 0;
   const ask = (): void => pending.set(++lastRequest, {});
   const count = createLongUnanswered(clock, {

@@ -2,7 +2,7 @@ import { type ControlledClock, createControlledClock, type Millis } from "@phyxi
 import seedrandom from "seedrandom";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { Secret } from "../../src/cluster/authentication.ts";
-import { createMesh, type Mesh } from "../../src/cluster/mesh.ts";
+import { Mesh } from "../../src/cluster/mesh.ts";
 import type { Problem } from "../../src/cluster/problems.ts";
 import { createMemoryInternet, type MemoryInternet } from "../support/memory-sockets.ts";
 
@@ -52,7 +52,7 @@ async function start(number: number, settings: Settings = {}): Promise<Observed>
   const sockets = internet.machine(host);
   const events: string[] = [];
   const problems: Problem[] = [];
-  const mesh = createMesh(
+  const mesh = new Mesh(
     {
       sockets: internet.machine(settings.source ?? host),
       clock: {

@@ -18,7 +18,7 @@ import { PAXOS_PARTS } from "../../src/policies/paxos/parts.ts";
 import { createPromises } from "../../src/policies/paxos/promises.ts";
 import { UnavailableError } from "../../src/base/errors.ts";
 import type { Proposer } from "../../src/policies/paxos/proposer.ts";
-import { createRegister } from "../../src/policies/paxos/register.ts";
+import { Register } from "../../src/policies/paxos/register.ts";
 import type { PolicyKit } from "../../src/replication/policy-kit.ts";
 import { createAbsoluteTtlClock } from "../../src/storage/ttl/ttl-clock.ts";
 import { paxos } from "../../src/policies/paxos.ts";
@@ -153,7 +153,7 @@ test('paxos rewrites the old value at a higher ballot before reporting "no chang
     membership: { onMove() {}, isFlushed: () => false },
     store: { get() {} },
   };
-  const register = createRegister(
+  const register = new Register(
     kit as unknown as PolicyKit,
     proposer as unknown as Proposer,
     () => 0,

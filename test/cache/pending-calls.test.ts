@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { createPendingCalls } from "../../src/wire/transport/pending-calls.ts";
+import { PendingCalls } from "../../src/wire/transport/pending-calls.ts";
 
 test("PendingCalls behaves like a Map keyed by request number under random operations", () => {
   const step = fc.oneof(
@@ -11,7 +11,7 @@ test("PendingCalls behaves like a Map keyed by request number under random opera
   );
   fc.assert(
     fc.property(fc.array(step, { maxLength: 300 }), fc.constantFrom(16, 32, undefined), (steps, slotsMax) => {
-      const calls = createPendingCalls<string>(slotsMax);
+      const calls = new PendingCalls<string>(slotsMax);
       const model = new Map<number, string>();
       let last = 0;
       for (const each of steps) {
@@ -37,7 +37,7 @@ test("PendingCalls behaves like a Map keyed by request number under random opera
 });
 
 test("PendingCalls stays bounded in size while one old call remains pending", () => {
-  const calls = createPendingCalls<string>();
+  const calls = new PendingCalls<string>();
   calls.set(1, "for a machine that is gone");
   for (let request = 2; request < 300_000; request++) {
     calls.set(request, "short");
@@ -49,7 +49,7 @@ test("PendingCalls stays bounded in size while one old call remains pending", ()
 });
 
 test("PendingCalls.set replaces the call with the same number, even if another number hashes to its slot", () => {
-  const calls = createPendingCalls<string>(16);
+  const calls = new PendingCalls<string>(16);
   calls.set(1, "first");
   calls.set(17, "other");
   calls.set(1, "second");

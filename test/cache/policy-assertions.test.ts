@@ -13,7 +13,7 @@ import { asyncPrimary } from "../../src/policies/async-primary.ts";
 import { chain } from "../../src/policies/chain.ts";
 import { paxos } from "../../src/policies/paxos.ts";
 import { createPromises } from "../../src/policies/paxos/promises.ts";
-import { createLeadership } from "../../src/policies/primary/leadership.ts";
+import { Leadership } from "../../src/policies/primary/leadership.ts";
 import { quorum } from "../../src/policies/quorum.ts";
 import { defined } from "../support/defined.ts";
 
@@ -75,7 +75,7 @@ test("async-primary stops a node that takes over a key of which it is not a repl
   const key = defined(
     "abcdefghijklmnop".split("").find((each) => !kit.membership.ownersOf(each).includes("n1")),
   );
-  const leadership = createLeadership({ kit, isSuspected: () => false, onTakenOver() {}, onDeposed() {} });
+  const leadership = new Leadership({ kit, isSuspected: () => false, onTakenOver() {}, onDeposed() {} });
   leadership.takeOver(key, () => {});
   expect(failures()).toEqual([expect.stringContaining("has rank -1 of 3")]);
 });

@@ -1,5 +1,5 @@
 /** Connects the cache's nodes with the production mesh code, over simulated sockets. */
-import { createMesh } from "../../../src/cluster/mesh.ts";
+import { Mesh } from "../../../src/cluster/mesh.ts";
 import { WIRE_FORMATS, WIRE_VERSION } from "../../../src/wire/codec.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { FRAME_BYTES_MAX } from "./cache-frames.ts";
@@ -15,7 +15,7 @@ export function createLinks(machine: MachineEnv): NetworkPort {
   let receive: (from: string, frame: Uint8Array) => void = () => {};
   let notifyReset: (peer: string) => void = () => {};
 
-  const mesh = createMesh(
+  const mesh = new Mesh(
     {
       sockets,
       clock,

@@ -3,7 +3,7 @@ import process from "node:process";
 import { createSystemClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../src/base/hooks.ts";
 import { joinCluster } from "../../../src/cluster/join-cluster.ts";
-import { createMesh } from "../../../src/cluster/mesh.ts";
+import { Mesh } from "../../../src/cluster/mesh.ts";
 import { LIMITS } from "../../../src/command/node-options.ts";
 import {
   type Cache,
@@ -53,7 +53,7 @@ async function fixedTransport({ ports, place, secret }: NodeSettings): Promise<T
   const [self, port] = [names[place] as string, ports[place] as number];
   let receive: Parameters<Transport["onFrame"]>[0] = () => {};
   const ignore = (): void => {};
-  const mesh = createMesh(
+  const mesh = new Mesh(
     {
       sockets,
       clock,

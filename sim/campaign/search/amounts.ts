@@ -1,3 +1,4 @@
+import { mergeByKey } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { barOf, lowerEndOf } from "./histogram.ts";
 
@@ -34,15 +35,8 @@ export function tallyAmounts({ behaviour, record, statistics }: Outcome): readon
 }
 
 export function mergeAmounts(a: readonly AmountTally[], b: readonly AmountTally[]): readonly AmountTally[] {
-  if (a.length === 0) return b;
-  if (b.length === 0) return a;
-  const merged = new Map(a.map((each) => [each[0], each]));
-  for (const each of b) {
-    const [name, sum, squares] = each;
-    const other = merged.get(name);
-    merged.set(name, other === undefined ? each : [name, other[1] + sum, other[2] + squares]);
-  }
-  return [...merged.values()].sort(([x], [y]) => (x < y ? -1 : 1));
+  const add = (x: AmountTally, y: AmountTally): AmountTally => [x[0], x[1] + y[1], x[2] + y[2]];
+  return mergeByKey(a, b, ([name]) => name, add);
 }
 
 /** Converts a mean bucket index back to the quantity of a typical run. */

@@ -177,7 +177,7 @@ class RunningCampaign {
       slotCount,
       options.runLimitMs ?? (({ scenario }) => defaultRunLimitMs(scenarioOperationCount(scenario))),
     );
-    this.stopper = createStopper(() => {
+    this.stopper = new Stopper(() => {
       this.queue.close();
       control.requestStop();
     });
@@ -348,33 +348,25 @@ class RunningCampaign {
   }
 }
 
-interface Stopper {
-  /** Stops the campaign. Only the first call's reason is recorded. */
-  stop(reason: StoppedBy): void;
-  readonly reason: StoppedBy | null;
+class Stopper {
+  reason: StoppedBy | null = null;
+  private endWait: () => void = () => {};
   /**
    * Resolves `STOP_TIMEOUT_MS` after the campaign was stopped. It limits the wait for workers that are too busy to notice the
    * stop.
    */
-  readonly isOverdue: Promise<void>;
-}
+  readonly isOverdue = new Promise<void>((resolve) => (this.endWait = resolve));
+  private readonly onStop: () => void;
 
-function createStopper(onStop: () => void): Stopper {
-  let reason: StoppedBy | null = null;
-  let over: () => void = () => {};
-  const isOverdue = new Promise<void>((resolve) => {
-    over = resolve;
-  });
-  return {
-    stop(why) {
-      if (reason !== null) return;
-      reason = why;
-      onStop();
-      setTimeout(over, STOP_TIMEOUT_MS).unref();
-    },
-    get reason() {
-      return reason;
-    },
-    isOverdue,
-  };
+  constructor(onStop: () => void) {
+    this.onStop = onStop;
+  }
+
+  /** Stops the campaign. Only the first call's reason is recorded. */
+  stop(reason: StoppedBy): void {
+    if (this.reason !== null) return;
+    this.reason = reason;
+    this.onStop();
+    setTimeout(this.endWait, STOP_TIMEOUT_MS).unref();
+  }
 }

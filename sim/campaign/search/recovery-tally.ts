@@ -1,3 +1,4 @@
+import { mergeByKey } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { barAtRank, type Bars, barsOf, mergeBars, upperEndOf } from "./histogram.ts";
 
@@ -31,14 +32,7 @@ export function mergeRecoveries(
   a: readonly RecoveryTally[],
   b: readonly RecoveryTally[],
 ): readonly RecoveryTally[] {
-  if (a.length === 0) return b;
-  if (b.length === 0) return a;
-  const merged = new Map(a.map((each) => [each.kind, each]));
-  for (const each of b) {
-    const other = merged.get(each.kind);
-    merged.set(each.kind, other === undefined ? each : mergeSame(other, each));
-  }
-  return [...merged.values()].sort((x, y) => (x.kind < y.kind ? -1 : 1));
+  return mergeByKey(a, b, ({ kind }) => kind, mergeSame);
 }
 
 function mergeSame(a: RecoveryTally, b: RecoveryTally): RecoveryTally {

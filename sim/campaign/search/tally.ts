@@ -31,7 +31,7 @@ import { type FileCoverage, mergeCoverage } from "../../engine/contract/code-cov
 import { extentOf, type FailureExtent, mergeExtents } from "./failure-extent.ts";
 import type { ReportedStory } from "./diagnosis.ts";
 import { type FaultCounts, mergeCounts, type RaceCounts } from "../trials/trial-tally.ts";
-import { compareTexts } from "../../engine/kernel/collections.ts";
+import { compareTexts, mergeByKey } from "../../engine/kernel/collections.ts";
 
 /**
  * A bounded summary of the results of one job's seeds. Merging is associative and commutative, and all numbers are integers, so
@@ -350,13 +350,7 @@ function mergeProblems<Example>(
 ): readonly ProblemKind<Example>[] {
   if (a.length === 0) return b;
   if (b.length === 0) return a;
-  const merged = new Map(a.map((problem) => [identityOf(problem), problem]));
-  for (const problem of b) {
-    const identity = identityOf(problem);
-    const other = merged.get(identity);
-    merged.set(identity, other === undefined ? problem : mergeSame(other, problem));
-  }
-  return withinLimit([...merged.values()].sort(byIdentity));
+  return withinLimit(mergeByKey(a, b, identityOf, mergeSame));
 }
 
 /**

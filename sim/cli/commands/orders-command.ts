@@ -3,7 +3,7 @@ import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { casesOf, type OrderCase, ordersScenario, TooManyRows } from "../../experiments/orders/cases.ts";
 import { createRow, type Found, type Row } from "../../experiments/orders/row.ts";
 import { MACHINES, OPERATIONS_MAX } from "../../experiments/orders/scope.ts";
-import { createTransitions } from "../../experiments/orders/transitions.ts";
+import { Transitions } from "../../experiments/orders/transitions.ts";
 import { planFileName } from "../../campaign/search/plan-files.ts";
 import { reportStore } from "../../campaign/search/plan-store.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
@@ -97,7 +97,7 @@ async function rowsOf(flags: OrdersFlags, scenario: Scenario, cwd: string): Prom
     wanted.length === 0
       ? Array.from({ length: operations }, (_, index) => casesWith(index + 1)).flat()
       : [...new Set(wanted.map(tidied))].map((name) => caseNamed(name, casesWith));
-  const transitions = createTransitions(cases[0]?.plan.cluster.machines ?? []);
+  const transitions = new Transitions(cases[0]?.plan.cluster.machines ?? []);
   const { index, count: shards } = flags.shard ?? { index: 1, count: 1 };
   if (shards > cases.length) {
     throw new UsageError(`--shard: ${shards} shards are too many for ${counted(cases.length, "row")}`);

@@ -12,7 +12,6 @@ import { readOperations } from "./formats/read-operations.ts";
 import type { RecordedOperation } from "./formats/recorded-history.ts";
 import { createRemarks, type Remarks } from "./formats/remarks.ts";
 import { inOrderOfTimes, settle } from "./readings.ts";
-import { at } from "./transactions/columns.ts";
 import { compareOrders } from "./transactions/compare-orders.ts";
 import { drawTransactions } from "./transactions/draw-transactions.ts";
 import { type IsolationLevel, strictSerializable } from "./transactions/isolation-levels.ts";
@@ -277,13 +276,11 @@ function judged(log: TransactionLog, expect: IsolationLevel, options: CheckRecor
   return {
     transactions,
     ...(options.isDrawn === true && { drawing: drawTransactions(judgement, transactions) }),
-    notes: [...(repeatedCount === 0 ? [] : [repeated]), ...(hasReads(log) ? [] : [NOTHING_READ])],
+    notes: [
+      ...(repeatedCount === 0 ? [] : [repeated]),
+      ...(log.hasPart((kind) => !isWrite(kind)) ? [] : [NOTHING_READ]),
+    ],
   };
-}
-
-function hasReads({ kinds }: TransactionLog): boolean {
-  for (let part = 0; part < kinds.length; part++) if (!isWrite(at(kinds, part))) return true;
-  return false;
 }
 
 function verdictOf({

@@ -74,7 +74,7 @@ export async function splitByKey(
     const ownKey = mayHavePairs && key === null ? keyInValues(item) : null;
     if (ownKey !== null) guesses.keyed.note(keyedOperation(item));
     const part = partOf(ownKey ?? key, spill.partCount);
-    const written = JSON.stringify(item, endlessAsNull);
+    const written = JSON.stringify(item);
     sizes[part] = (sizes[part] ?? 0) + written.length;
     if ((sizes[part] ?? 0) > spill.partBytesMax) throw new HistoryProblem(line, tooLarge(key, spill));
     spill.write(part, written);
@@ -119,10 +119,7 @@ function partOf(key: string | null, partCount: number): number {
   return (hash >>> 0) % partCount;
 }
 
-function endlessAsNull(_name: string, value: unknown): unknown {
-  return value === Number.POSITIVE_INFINITY ? null : value;
-}
-
+/** An operation as it is read back from a part. JSON writes `Infinity` as null. */
 type Written = Omit<RecordedOperation, "returnAt" | "returnUs"> & {
   readonly returnAt: number | null;
   readonly returnUs?: number | null;

@@ -49,16 +49,10 @@ function write(path: string, content: FileContent): Promise<void> {
 
 /** The synchronous form of {@link writeFileWhole}, for callers such as the matchers of a test runner. */
 export function writeFileWholeSync(path: string, text: string): void {
-  const draft = draftOf(path);
-  try {
+  throughDraft(path, (draft) => {
     ignoreIfReport(path);
-    writeFileSync(draft?.path ?? path, outputText(text));
-    draft?.publish();
-  } catch (error) {
-    throw withPath(error, path);
-  } finally {
-    draft?.discard();
-  }
+    writeFileSync(draft, outputText(text));
+  });
 }
 
 /**
@@ -91,9 +85,14 @@ export function writeSourceWhole(
   text: string,
   mode = statSync(path, { throwIfNoEntry: false })?.mode,
 ): void {
+  throughDraft(path, (draft) => writeFileSync(draft, text, { mode }));
+}
+
+/** Lets `fill` write a temporary file, which then replaces the file at `path`. */
+function throughDraft(path: string, fill: (draft: string) => void): void {
   const draft = draftOf(path);
   try {
-    writeFileSync(draft?.path ?? path, text, { mode });
+    fill(draft?.path ?? path);
     draft?.publish();
   } catch (error) {
     throw withPath(error, path);

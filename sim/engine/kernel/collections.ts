@@ -35,6 +35,24 @@ export function compareTexts(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
+/** Merges two lists that are sorted by a unique key. Two items with the same key are replaced by the result of `join`. */
+export function mergeByKey<Item>(
+  a: readonly Item[],
+  b: readonly Item[],
+  keyOf: (item: Item) => string | number,
+  join: (x: Item, y: Item) => Item,
+): readonly Item[] {
+  if (a.length === 0) return b;
+  if (b.length === 0) return a;
+  const merged = new Map(a.map((item) => [keyOf(item), item]));
+  for (const item of b) {
+    const key = keyOf(item);
+    const other = merged.get(key);
+    merged.set(key, other === undefined ? item : join(other, item));
+  }
+  return [...merged].sort(([x], [y]) => (x < y ? -1 : 1)).map(([, item]) => item);
+}
+
 export function without<T extends object, Field extends keyof T>(
   object: T,
   ...fields: Field[]

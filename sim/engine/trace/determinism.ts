@@ -9,7 +9,7 @@ import { time } from "../text/time-text.ts";
 import { createFingerprinter, type RunFingerprint, type Fingerprinter } from "../run/run-fingerprint.ts";
 import { type Divergence, findDivergence } from "./divergence.ts";
 import { machinesByLane } from "../world/machines/lanes.ts";
-import { createWindowRecording, type WindowRecording } from "./window-recording.ts";
+import { WindowRecording } from "./window-recording.ts";
 import { teeSinks } from "./recording.ts";
 import { createTraceHash } from "./trace-hash.ts";
 
@@ -49,7 +49,7 @@ export interface Twice {
  * @throws AbortedError if it is stopped
  */
 export async function runTwice(plan: Plan, options: RunOptions): Promise<Twice> {
-  const recording = createWindowRecording();
+  const recording = new WindowRecording();
   const first = await runToItsEnd(plan, options, recording);
   const second = await runToItsEnd(plan, options);
   const difference = differenceOf(first, second);
@@ -100,7 +100,7 @@ function causedOutside({ system }: RunOptions): Mismatch | null {
 }
 
 function createRecorder() {
-  const recording = createWindowRecording();
+  const recording = new WindowRecording();
   const hash = createTraceHash();
   return { recording, hash, sink: teeSinks(recording, hash) };
 }
@@ -146,7 +146,7 @@ async function locate(
 async function findAnew(
   record: (recording: WindowRecording) => Promise<unknown>,
 ): Promise<Divergence | null> {
-  const first = createWindowRecording();
+  const first = new WindowRecording();
   await record(first);
   return findDivergence(first, record);
 }

@@ -1,6 +1,6 @@
 import type { TraceEvent } from "../kernel/trace-sink.ts";
 import { canonicalLine } from "./canonical-line.ts";
-import { BLOCK_EVENTS, createWindowRecording, type WindowRecording } from "./window-recording.ts";
+import { BLOCK_EVENTS, WindowRecording } from "./window-recording.ts";
 
 /** The first difference between two runs of one plan. Plain data, so that it can be sent and stored. */
 export interface Divergence {
@@ -88,13 +88,13 @@ export async function findDivergence(
   let right = second;
   for (let pair = 0; pair < PAIRS_MAX; pair++) {
     if (right === null) {
-      right = createWindowRecording(left.from, size);
+      right = new WindowRecording(left.from, size);
       await record(right);
     }
     const comparison = compareRecordings(left, right);
     if (comparison.kind === "at") return comparison.divergence;
     if (comparison.kind === "near") {
-      left = createWindowRecording(comparison.from, size);
+      left = new WindowRecording(comparison.from, size);
       await record(left);
     }
     right = null;

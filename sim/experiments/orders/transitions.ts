@@ -59,10 +59,6 @@ interface OperationsState {
 
 const NO_ANSWERS: ReadonlyMap<string, string> = new Map();
 
-export function createTransitions(machines: readonly string[]): Transitions {
-  return new Transitions(machines);
-}
-
 export class Transitions {
   size = 0;
   readonly fingerprint = createFingerprints();

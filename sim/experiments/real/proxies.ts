@@ -3,6 +3,7 @@
  * without proxy support get a local forwarding port for each remote port instead.
  */
 import { type AddressInfo, connect, createServer, type Server, type Socket as RealSocket } from "node:net";
+import { memoized } from "../../engine/kernel/collections.ts";
 import type { Socket, SocketAddress, SocketProblem, SocketsPort } from "../../engine/world/sockets/port.ts";
 import { type RunAsEvent, carry, type MessageTap } from "./carry.ts";
 import { answerSocksRequest, readSocksRequest } from "./socks.ts";
@@ -130,18 +131,14 @@ export async function createProxies(inside: SimulatedSide): Promise<Proxies> {
 
   return {
     proxy: `${HOST}:${portOf(proxy)}`,
-    open(to) {
-      const name = `${to.address}:${to.port}`;
-      const known = byPort.get(name);
-      if (known !== undefined) return known;
-      const opened = listen((socket) =>
-        lead(socket, to, (problem) => {
-          if (problem !== null) socket.resetAndDestroy();
-        }),
-      ).then((server) => ({ address: HOST, port: portOf(server) }));
-      byPort.set(name, opened);
-      return opened;
-    },
+    open: (to) =>
+      memoized(byPort, `${to.address}:${to.port}`, () =>
+        listen((socket) =>
+          lead(socket, to, (problem) => {
+            if (problem !== null) socket.resetAndDestroy();
+          }),
+        ).then((server) => ({ address: HOST, port: portOf(server) })),
+      ),
     connect(to, callback) {
       inside.act(() => {
         reach(inside, to, (problem, simulated) => {

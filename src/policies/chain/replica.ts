@@ -19,15 +19,7 @@ import type { Requests } from "./requests.ts";
 import { keyText } from "../../base/key-names.ts";
 import { createStateTransfer } from "./state-transfer.ts";
 
-export interface Replica {
-  readonly answer: (from: string, request: PolicyRequest) => PolicyReply | null;
-}
-
-export function createReplica(kit: PolicyKit, leases: Leases, onEnd: Requests["onEnd"]): Replica {
-  return new ChainReplica(kit, leases, onEnd);
-}
-
-class ChainReplica implements Replica {
+export class Replica {
   private readonly kit: PolicyKit;
   private readonly leases: Leases;
   private readonly onEnd: Requests["onEnd"];

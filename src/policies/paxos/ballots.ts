@@ -1,5 +1,5 @@
 import type { Clock } from "@phyxius/clock";
-import { createHybridClock } from "../../replication/quorum/hybrid-clock.ts";
+import { HybridClock } from "../../replication/quorum/hybrid-clock.ts";
 
 /** Wall clock readings are capped at this value, so that counters stay exact integers. */
 const WALL_MS_MAX = 4_000_000_000_000;
@@ -15,7 +15,7 @@ export interface Ballots {
  * not depend on the clock.
  */
 export function createBallots(clock: Clock): Ballots {
-  const stamps = createHybridClock({
+  const stamps = new HybridClock({
     nowMs: () => Math.min(clock.now().wallMs, WALL_MS_MAX),
     aheadMsMax: Number.POSITIVE_INFINITY,
   });

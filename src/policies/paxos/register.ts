@@ -25,29 +25,12 @@ import type { Change, Decide } from "../register/changes.ts";
 import { assertDuring } from "../assertions.ts";
 import { isVoteFor } from "./votes.ts";
 
-export interface Register {
-  /** Returns the decided record of the key, which may be a tombstone. */
-  read(operation: Operation): Promise<MajorityAnswer>;
-  /** Resolves when the change is decided, or when it is certain that nothing needs to change. */
-  change<Result>(operation: Operation, decide: Decide<Result>): Promise<Result>;
-  isFree(key: string): boolean;
-}
-
 interface Attempt<Result> {
   readonly version: Version;
   readonly result: Result;
 }
 
-export function createRegister(
-  kit: PolicyKit,
-  proposer: Proposer,
-  lowest: (key: string) => number,
-  parts: PaxosParts,
-): Register {
-  return new PaxosRegister(kit, proposer, lowest, parts);
-}
-
-class PaxosRegister implements Register {
+export class Register {
   private readonly kit: PolicyKit;
   private readonly proposer: Proposer;
   private readonly parts: PaxosParts;
@@ -70,6 +53,7 @@ class PaxosRegister implements Register {
     return this.turns.isFree(key);
   }
 
+  /** Returns the decided record of the key, which may be a tombstone. */
   async read(operation: Operation): Promise<MajorityAnswer> {
     const answer = await this.lookAndHelp(operation);
     if (answer.isDecided) return answer;
@@ -91,6 +75,7 @@ class PaxosRegister implements Register {
    * @param lookAgain for reads: returns the result if another proposer has decided meanwhile. Without it, concurrent readers
    * would keep outbidding each other.
    */
+  /** Resolves when the change is decided, or when it is certain that nothing needs to change. */
   async change<Result>(
     operation: Operation,
     decide: Decide<Result>,

@@ -23,24 +23,6 @@ import { createTicker, type Ticker } from "./ticker.ts";
 import { keyText } from "../../base/key-names.ts";
 import { createConfiguredPlacement } from "../../replication/membership/placement.ts";
 
-export interface Leadership {
-  leadOf(key: string): Lead | null;
-  /** Assigns the version of the next write to a key that this node leads. Returns null if an assertion has stopped the node. */
-  nextVersion(key: string, lead: Lead): Version | null;
-  /** Tries to become the key's leader. Calls back once this node or another one leads, and never if the attempt is inconclusive. */
-  takeOver(key: string, then: () => void): void;
-  /**
-   * Accepts another replica as the key's leader in this epoch. Returns false if this node already knows a higher epoch: see
-   * `epochHeard`.
-   */
-  follow(key: string, epoch: number): boolean;
-  epochHeard(key: string): number;
-  /** Counts this node's lost writes, given the version `base` from which a later leader started. */
-  settle(key: string, epoch: number, leader: string, base: Version | null): void;
-  /** Applies a membership change: this node keeps leading only the keys whose first replica it is. */
-  move(): void;
-}
-
 export interface Lead {
   /** The counter of the last write, or `first` if there is none yet. */
   counter: number;
@@ -79,11 +61,7 @@ interface KeyState {
   move: Move;
 }
 
-export function createLeadership(host: LeadershipHost): Leadership {
-  return new KeyLeadership(host);
-}
-
-class KeyLeadership implements Leadership {
+export class Leadership {
   private readonly host: LeadershipHost;
   private readonly kit: PolicyKit;
   private readonly rights: Rights;
@@ -127,6 +105,7 @@ class KeyLeadership implements Leadership {
     kit.onStop(() => this.ticker.stop());
   }
 
+  /** Assigns the version of the next write to a key that this node leads. Returns null if an assertion has stopped the node. */
   nextVersion(key: string, lead: Lead): Version | null {
     const { store, self, incarnation } = this.kit;
     const state = this.stateOf(key);
@@ -144,6 +123,7 @@ class KeyLeadership implements Leadership {
     return { counter: lead.counter, node: self, incarnation };
   }
 
+  /** Tries to become the key's leader. Calls back once this node or another one leads, and never if the attempt is inconclusive. */
   takeOver(key: string, then: () => void): void {
     const state = this.stateOf(key);
     const isFirst = state.takeover === null;
@@ -153,12 +133,17 @@ class KeyLeadership implements Leadership {
     if (isFirst) takeover.start();
   }
 
+  /**
+   * Accepts another replica as the key's leader in this epoch. Returns false if this node already knows a higher epoch: see
+   * `epochHeard`.
+   */
   follow(key: string, epoch: number): boolean {
     if (epoch < this.epochHeard(key)) return false;
     if (epoch > 0) this.hear(key, epoch);
     return true;
   }
 
+  /** Counts this node's lost writes, given the version `base` from which a later leader started. */
   settle(key: string, epoch: number, leader: string, base: Version | null): void {
     const state = this.known(key);
     if (state === undefined) return;
@@ -169,6 +154,7 @@ class KeyLeadership implements Leadership {
     this.host.onDeposed(key, epoch, leader, lostOf(retired, base));
   }
 
+  /** Applies a membership change: this node keeps leading only the keys whose first replica it is. */
   move(): void {
     const { membership, self } = this.kit;
     // The waiting requests belong to the old configuration, and their senders will retry.

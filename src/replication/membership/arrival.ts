@@ -28,14 +28,6 @@ import { endOf, isEnd } from "./incarnation-numbers.ts";
 import { isSame, RollCall, type Standings } from "./roll-call.ts";
 import { createSilence, type Silence } from "./silence.ts";
 
-export interface Arrival {
-  /** Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has caught up. */
-  ask(): void;
-  /** Restarts the process of contacting the members and catching up, because this node has begun a new incarnation. */
-  startOver(): void;
-  stop(): void;
-}
-
 export interface ArrivalOptions {
   readonly self: string;
   readonly clock: Clock;
@@ -73,11 +65,7 @@ export interface ArrivalOptions {
 
 type LastPulls = ReadonlyMap<string, Pulled | null>;
 
-export function createArrival(options: ArrivalOptions): Arrival {
-  return new BlankNodeArrival(options);
-}
-
-class BlankNodeArrival implements Arrival {
+export class Arrival {
   private readonly options: ArrivalOptions;
   private call: RollCall | null = null;
   private askedMs: number | null = null;
@@ -109,6 +97,7 @@ class BlankNodeArrival implements Arrival {
     this.silence.stop();
   }
 
+  /** Restarts the process of contacting the members and catching up, because this node has begun a new incarnation. */
   startOver(): void {
     this.silence.end();
     // Peers declared this node dead although it was running. The network is probably slow, so wait longer before declaring others
@@ -117,6 +106,7 @@ class BlankNodeArrival implements Arrival {
     this.ask();
   }
 
+  /** Pulls from the members that have not responded. Safe to call at any time; does nothing once the node has caught up. */
   ask(): void {
     const { catchUp, clock, membership, incarnations } = this.options;
     const { options } = this;

@@ -34,19 +34,6 @@ import { pause } from "../../base/timers.ts";
 import { rises } from "../../base/version.ts";
 import type { MembershipRequest } from "../../base/messages.ts";
 
-export interface Reconfiguration {
-  /**
-   * Changes the members. Resolves when a majority of the new members and all drained nodes know of the change.
-   * @throws ConflictingChangeError
-   */
-  change(context: RunContext, change: PlannedChange): Promise<Configuration>;
-  /** Flushes the keys. Resolves to true once no operation can find them, or to false if `prepare` gives up. */
-  flush(context: RunContext, steps: FlushSteps): Promise<boolean>;
-  /** Completes a change that another node has begun. */
-  finish(context: RunContext): Promise<void>;
-  isPending(): boolean;
-}
-
 export interface FlushSteps {
   /** Called before each attempt. Returning false cancels the flush. */
   readonly prepare: () => Promise<boolean>;
@@ -75,10 +62,10 @@ export interface ReconfigurationOptions {
 }
 
 export function createReconfiguration(options: ReconfigurationOptions): Reconfiguration {
-  return new ChangeCoordinator(options);
+  return new Reconfiguration(options);
 }
 
-class ChangeCoordinator implements Reconfiguration {
+export class Reconfiguration {
   private readonly options: ReconfigurationOptions;
   private readonly host: QuorumCallHost;
   private lastBallot = 0;
@@ -97,6 +84,10 @@ class ChangeCoordinator implements Reconfiguration {
     });
   }
 
+  /**
+   * Changes the members. Resolves when a majority of the new members and all drained nodes know of the change.
+   * @throws ConflictingChangeError
+   */
   async change(context: RunContext, { from, to, drained }: PlannedChange): Promise<Configuration> {
     const { membership } = this.options;
     let own: Configuration | null = null;
@@ -128,6 +119,7 @@ class ChangeCoordinator implements Reconfiguration {
     return membership.configuration;
   }
 
+  /** Flushes the keys. Resolves to true once no operation can find them, or to false if `prepare` gives up. */
   async flush(context: RunContext, { prepare, onProposed }: FlushSteps): Promise<boolean> {
     const { membership, handover } = this.options;
     // Remember the configuration in which this node proposed the flush, and wait for a flush that comes after it. A flush that
@@ -159,6 +151,7 @@ class ChangeCoordinator implements Reconfiguration {
     return true;
   }
 
+  /** Completes a change that another node has begun. */
   async finish(context: RunContext): Promise<void> {
     this.host.hooks.sometimes("finished-change");
     while (this.isPending()) {

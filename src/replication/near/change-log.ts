@@ -15,18 +15,6 @@ import type { Json } from "../../base/messages.ts";
 /** The stored key, its current version, the id of the operation that wrote it, and whether it has a value. */
 export type RecordChange = readonly [key: string, version: string, operation: string, hasValue: boolean];
 
-export interface ChangeLog {
-  /** Whether a follower has recently requested changes. */
-  readonly isFollowed: boolean;
-  /** Records that a key's record was added, replaced or removed. */
-  note(before: CacheRecord | undefined, now: CacheRecord | undefined): void;
-  /** Records that any key may have changed, so that all followers resynchronize. */
-  noteAll(): void;
-  /** Resolves with the changes after the follower's position, as soon as there are any. */
-  readonly answer: (position: Json) => Promise<Json>;
-  readonly stop: () => void;
-}
-
 /** The limit on key characters in each of the log's two segments. */
 const CHARACTERS_MAX = 4_000_000;
 /** The keys in one response may always total this many characters, even if the limit on the size of values is lower. */
@@ -36,22 +24,14 @@ const HOLD_MS = 1000;
 /** Followers poll continuously, so after this long without a request the log stops recording. */
 const SILENCE_MS_MAX = 30_000;
 
-export function createChangeLog(
-  clock: Clock,
-  incarnation: number,
-  valueBytesMax: number,
-  hooks: Pick<Hooks, "sizes" | "holds"> = {},
-): ChangeLog {
-  return new SegmentedChangeLog(clock, incarnation, valueBytesMax, hooks);
-}
-
-class SegmentedChangeLog implements ChangeLog {
+export class ChangeLog {
   private readonly clock: Clock;
   private readonly incarnation: number;
   /** The limit on changes in each of the log's two segments. */
   private readonly changesMax: number;
   private readonly answeredMax: number;
   private readonly answeredCharactersMax: number;
+  /** Whether a follower has recently requested changes. */
   isFollowed = false;
   private askedMs = 0;
   private older: RecordChange[] = [];
@@ -64,7 +44,7 @@ class SegmentedChangeLog implements ChangeLog {
     clock: Clock,
     incarnation: number,
     valueBytesMax: number,
-    hooks: Pick<Hooks, "sizes" | "holds">,
+    hooks: Pick<Hooks, "sizes" | "holds"> = {},
   ) {
     this.clock = clock;
     this.incarnation = incarnation;
@@ -77,6 +57,7 @@ class SegmentedChangeLog implements ChangeLog {
     hooks.holds?.("followers that wait for changes", () => this.waiting.size);
   }
 
+  /** Records that a key's record was added, replaced or removed. */
   note(before: CacheRecord | undefined, now: CacheRecord | undefined): void {
     const record = now ?? before;
     if (record === undefined) return;
@@ -98,12 +79,14 @@ class SegmentedChangeLog implements ChangeLog {
     this.wake();
   }
 
+  /** Records that any key may have changed, so that all followers resynchronize. */
   noteAll(): void {
     this.first = this.next() + 1;
     [this.older, this.newer, this.characters] = [[], [], 0];
     this.wake();
   }
 
+  /** Resolves with the changes after the follower's position, as soon as there are any. */
   readonly answer = async (position: Json): Promise<Json> => {
     const { clock, incarnation } = this;
     this.askedMs = clock.now().monoMs;

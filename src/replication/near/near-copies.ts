@@ -32,24 +32,6 @@ import { hitOf, type NearCopy, Watch } from "./watch.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
 
-export interface NearCopies {
-  /** Returns the copy's value if it may be served now. O(replicas). */
-  read<T>(key: string): Hit<T> | undefined;
-  /** Returns the copy's version, and until when it may be served if it is not invalidated. */
-  peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined;
-  /** Offers a value that was just read as a near copy, and asks its replicas to send an invalidation when it changes. */
-  offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void;
-  /** Drops the key's copy, even a pending one. Called when this node writes the key. */
-  drop(key: string): void;
-  /** Drops all copies. Called when the membership changes, since their replicas may no longer see writes. */
-  dropAll(): void;
-  /** Drops the key's copy if it is older than a version that this node has seen or stored. */
-  noteNewer(key: string, version: Version): void;
-  onInvalidate(from: string, message: InvalidateMessage): void;
-  report(): NearReport;
-  stop(): void;
-}
-
 /**
  * Statistics of a node's near copies (locally cached values). Reads served from them count towards the node's hit rate, but not
  * towards its general `hits` counter, since they start no operation.
@@ -89,10 +71,10 @@ function bytesOfCopy(key: string, { json, shared }: NearCopy): number {
 }
 
 export function createNearCopies(options: NearCopiesParts): NearCopies {
-  return new NearCopyTable(options);
+  return new NearCopies(options);
 }
 
-class NearCopyTable implements NearCopies {
+export class NearCopies {
   private readonly options: NearCopiesParts;
   private readonly needed: number;
   private readonly copies = new RecencyMap<NearCopy>();
@@ -121,6 +103,7 @@ class NearCopyTable implements NearCopies {
     this.servedUntilMs = new Float64Array(sizeOf(options.hooks, "nearSlots"));
   }
 
+  /** Returns the copy's value if it may be served now. O(replicas). */
   read<T>(key: string): Hit<T> | undefined {
     if (this.copies.size === 0) return undefined;
     const monoMs = this.awakeMs();
@@ -141,6 +124,7 @@ class NearCopyTable implements NearCopies {
     );
   }
 
+  /** Returns the copy's version, and until when it may be served if it is not invalidated. */
   peek(key: string): { readonly version: Version; readonly untilMs: number } | undefined {
     const copy = this.copies.peek(key);
     if (copy === undefined) return undefined;
@@ -149,6 +133,7 @@ class NearCopyTable implements NearCopies {
     return { version: copy.version, untilMs: Math.max(knownMs, this.findServedUntil(copy)) };
   }
 
+  /** Offers a value that was just read as a near copy, and asks its replicas to send an invalidation when it changes. */
   offer(key: string, json: string, version: Version, versionName: string | null, staleMs: number): void {
     const { staleMsMax, placement, self, mayVote, store, rpc, values, ttl } = this.options;
     const monoMs = this.awakeMs();
@@ -189,6 +174,7 @@ class NearCopyTable implements NearCopies {
     this.startWatch(key, watch, others);
   }
 
+  /** Drops the key's copy if it is older than a version that this node has seen or stored. */
   noteNewer(key: string, version: Version): void {
     const known = this.copies.peek(key) ?? this.watches.get(key);
     if (known !== undefined && compareVersions(version, known.version) > 0) this.drop(key);
@@ -209,11 +195,13 @@ class NearCopyTable implements NearCopies {
     this.copies.clear();
   }
 
+  /** Drops all copies. Called when the membership changes, since their replicas may no longer see writes. */
   dropAll(): void {
     for (const key of this.watches.keys()) this.endWatch(key);
     for (let key = this.copies.oldest(); key !== undefined; key = this.copies.oldest()) this.remove(key);
   }
 
+  /** Drops the key's copy, even a pending one. Called when this node writes the key. */
   drop(key: string): void {
     this.remove(key);
     this.endWatch(key);

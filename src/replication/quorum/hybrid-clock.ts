@@ -9,16 +9,6 @@
 
 const STAMPS_PER_MS = 1024;
 
-export interface HybridClock {
-  /** Returns a timestamp above all that this clock has issued or seen, and no earlier than the wall clock. */
-  next(): number;
-  /**
-   * Advances the clock to a remote timestamp. Returns false and ignores it if it is implausibly far ahead of the wall clock,
-   * since one wrong clock would otherwise drag all others along forever.
-   */
-  observe(stamp: number): boolean;
-}
-
 export interface HybridClockOptions {
   readonly nowMs: () => number;
   /**
@@ -30,11 +20,7 @@ export interface HybridClockOptions {
   readonly aheadMsMax: number;
 }
 
-export function createHybridClock(options: HybridClockOptions): HybridClock {
-  return new StampClock(options);
-}
-
-class StampClock implements HybridClock {
+export class HybridClock {
   private readonly nowMs: () => number;
   private readonly latestMs: () => number;
   private readonly aheadMsMax: number;
@@ -46,11 +32,16 @@ class StampClock implements HybridClock {
     this.aheadMsMax = aheadMsMax;
   }
 
+  /** Returns a timestamp above all that this clock has issued or seen, and no earlier than the wall clock. */
   next(): number {
     this.last = Math.max(this.last + 1, stampAt(this.nowMs()));
     return this.last;
   }
 
+  /**
+   * Advances the clock to a remote timestamp. Returns false and ignores it if it is implausibly far ahead of the wall clock,
+   * since one wrong clock would otherwise drag all others along forever.
+   */
   observe(stamp: number): boolean {
     if (stamp <= this.last) return true;
     if (stamp >= stampAt(this.latestMs() + this.aheadMsMax + 1)) return false;

@@ -21,10 +21,6 @@ import { unknownCommand } from "./unsupported.ts";
  */
 const HTTP: ReadonlySet<string> = new Set(["POST", "HOST:"]);
 
-export function createCommands(host: ServerHost): Commands {
-  return new Commands(host);
-}
-
 export class Commands {
   /** @param isAlone whether the client has no other command in flight or waiting */
   readonly overlapOf: (client: Client, words: readonly Text[], isAlone: boolean) => Overlap;

@@ -35,10 +35,6 @@ const nameOf = (database: number, key: string): string => `${database} ${key}`;
 const keyOf = (name: string): string => name.slice(name.indexOf(" ") + 1);
 const tickOf = (monoMs: number): number => Math.ceil(monoMs / TICK_MS);
 
-export function createReadKeys<Reader>(clock: Clock, parts: ReadKeysParts<Reader>): ReadKeys<Reader> {
-  return new ReadKeys(clock, parts);
-}
-
 export class ReadKeys<Reader> {
   private readonly clock: Clock;
   private readonly parts: ReadKeysParts<Reader>;

@@ -12,7 +12,7 @@ import { type Client, isSubscriber, type Tracker } from "../client.ts";
 import { databaseOf } from "../databases.ts";
 import { Push } from "../protocol/reply.ts";
 import { bytesOf, clientKeyOf, type Text } from "../text.ts";
-import { createReadKeys, type ReadKeys } from "./read-keys.ts";
+import { ReadKeys } from "./read-keys.ts";
 
 const CHANNEL = "__redis__:invalidate";
 const FLUSHED = "flushed";
@@ -68,7 +68,7 @@ export class Tracking {
     this.cache = cache;
     this.clock = clock;
     this.connected = clients;
-    this.keys = createReadKeys<Client>(clock, {
+    this.keys = new ReadKeys<Client>(clock, {
       notify: (client, key) => this.invalidateKey(client, key),
       ignores: isOwn,
     });

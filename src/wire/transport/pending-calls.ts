@@ -7,29 +7,13 @@
  */
 import { SIZES } from "../../base/sizes.ts";
 
-export interface PendingCalls<Call> {
-  readonly slots: number;
-  /** How many calls are waiting. O(1). */
-  readonly size: number;
-  set(request: number, call: Call): void;
-  get(request: number): Call | undefined;
-  delete(request: number): void;
-  all(): Call[];
-  countUpTo(request: number, counts?: (call: Call) => boolean): number;
-  clear(): void;
-}
-
 const SLOTS_FIRST = 16;
 
-export function createPendingCalls<Call>(slotsMax: number = SIZES.callSlots): PendingCalls<Call> {
-  return new CallRing<Call>(slotsMax);
-}
-
-/** The initial contents of each `CallRing`. Copying these arrays is far cheaper than filling new ones. */
+/** The initial contents of each `PendingCalls`. Copying these arrays is far cheaper than filling new ones. */
 const NO_CALLS: readonly undefined[] = Array.from({ length: SLOTS_FIRST }, () => undefined);
 const NO_REQUESTS: readonly number[] = Array.from({ length: SLOTS_FIRST }, () => -1);
 
-class CallRing<Call> implements PendingCalls<Call> {
+export class PendingCalls<Call> {
   private calls: (Call | undefined)[] = NO_CALLS.slice();
   /** The number of the call in each slot. */
   private requests: number[] = NO_REQUESTS.slice();
@@ -38,7 +22,7 @@ class CallRing<Call> implements PendingCalls<Call> {
   private readonly slotsMax: number;
   private slotsUsed = 0;
 
-  constructor(slotsMax: number) {
+  constructor(slotsMax: number = SIZES.callSlots) {
     this.slotsMax = slotsMax;
   }
 
@@ -46,6 +30,7 @@ class CallRing<Call> implements PendingCalls<Call> {
     return this.calls.length;
   }
 
+  /** How many calls are waiting. O(1). */
   get size(): number {
     return this.slotsUsed + this.old.size;
   }

@@ -8,7 +8,7 @@ import {
   type RequestMessage,
 } from "../../base/messages.ts";
 import { involvesLongValues, type LongValueOptions, LongValues } from "./long-values.ts";
-import { createPendingCalls, type PendingCalls } from "./pending-calls.ts";
+import { PendingCalls } from "./pending-calls.ts";
 import { Outgoing } from "./outgoing.ts";
 import type { Transport } from "./transport.ts";
 import type { Codec } from "../codec.ts";
@@ -162,7 +162,7 @@ class RpcEndpoint {
     this.options = options;
     this.rpc = rpc;
     this.peers = new Set(transport.peers);
-    this.pending = createPendingCalls<PendingCall>(options.slotsMax);
+    this.pending = new PendingCalls<PendingCall>(options.slotsMax);
     membership.onMove(() => {
       for (const call of this.pending.all()) call.onMove?.();
     });

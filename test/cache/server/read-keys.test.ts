@@ -1,14 +1,14 @@
 import { createControlledClock } from "@phyxius/clock";
 import { beforeEach, describe, expect, test } from "vitest";
 import type { KeyChange } from "../../../src/index.ts";
-import { createReadKeys, type ReadKeys } from "../../../src/server/tracking/read-keys.ts";
+import { ReadKeys } from "../../../src/server/tracking/read-keys.ts";
 
 const clock = createControlledClock({ initialTime: 1_000_000 });
 let reported: string[] = [];
 let keys: ReadKeys<string>;
 beforeEach(() => {
   reported = [];
-  keys = createReadKeys<string>(clock, {
+  keys = new ReadKeys<string>(clock, {
     notify: (reader, key) => void reported.push(`${reader} ${key}`),
     ignores: (reader, { operation }) => operation === reader,
   });

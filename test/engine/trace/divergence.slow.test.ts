@@ -3,11 +3,7 @@ import { describe, expect, test } from "vitest";
 import type { TraceEvent } from "../../../sim/engine/kernel/trace-sink.ts";
 import { canonicalLine } from "../../../sim/engine/trace/canonical-line.ts";
 import { compareRecordings, findDivergence } from "../../../sim/engine/trace/divergence.ts";
-import {
-  BLOCK_EVENTS,
-  createWindowRecording,
-  type WindowRecording,
-} from "../../../sim/engine/trace/window-recording.ts";
+import { BLOCK_EVENTS, WindowRecording } from "../../../sim/engine/trace/window-recording.ts";
 import { testProperty } from "../../support/property.ts";
 
 const WINDOW = 1500;
@@ -27,7 +23,7 @@ function play({ length, odd }: Run, recording: WindowRecording): WindowRecording
   return recording;
 }
 
-const record = (run: Run, from = 0): WindowRecording => play(run, createWindowRecording(from, WINDOW));
+const record = (run: Run, from = 0): WindowRecording => play(run, new WindowRecording(from, WINDOW));
 
 /** By definition. */
 function firstDifference(a: Run, b: Run): number | null {
@@ -90,7 +86,7 @@ describe("findDivergence", () => {
       made.push(data);
       return play({ length: 5000, odd: new Map([[4000, data]]) }, recording);
     };
-    const first = next(createWindowRecording(0, WINDOW));
+    const first = next(new WindowRecording(0, WINDOW));
     const divergence = await findDivergence(first, async (recording) => next(recording));
     expect(divergence?.commonCount).toBe(4000);
     // The first two only showed the block.

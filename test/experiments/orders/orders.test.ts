@@ -9,7 +9,7 @@ import {
   type OrderStep,
   type StepName,
 } from "../../../sim/experiments/orders/step.ts";
-import { createTransitions } from "../../../sim/experiments/orders/transitions.ts";
+import { Transitions } from "../../../sim/experiments/orders/transitions.ts";
 import type { Memory } from "../../../sim/engine/contract/memory.ts";
 import { testProperty } from "../../support/property.ts";
 
@@ -98,8 +98,7 @@ async function search(toy: Toy, limits: Partial<SearchScope> = {}) {
   const scope = { machines: MACHINES, calls, crashing: null, atOnce: 4, isExact: false, ...limits };
   const orders: number[][] = [];
   let end: OrderSearch | undefined;
-  for await (const soFar of searchOrders(scope, createTransitions(MACHINES), runsOf(toy, orders)))
-    end = soFar;
+  for await (const soFar of searchOrders(scope, new Transitions(MACHINES), runsOf(toy, orders))) end = soFar;
   return { end, orders };
 }
 

@@ -2,7 +2,7 @@
  * Nodes that look for each other, and begin a cluster. Whoever is cut off, late or starts again meanwhile, there must never be a second
  * one while anybody belongs to the first, and one must begin soon after nothing goes wrong any more.
  */
-import { createFounding, type Founding } from "../../../src/cluster/bootstrap.ts";
+import { Founding } from "../../../src/cluster/bootstrap.ts";
 import type { NodeIncarnation, Notice } from "../../../src/cluster/notice.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
 
@@ -45,7 +45,7 @@ export function checkFirstClusters(pick: RandomInt): string | null {
 
   function start(name: string): void {
     const self = { name, life: ++incarnations };
-    nodes.set(name, { self, founding: createFounding(self, EXPECTED), heard: new Map(), cluster: null });
+    nodes.set(name, { self, founding: new Founding(self, EXPECTED), heard: new Map(), cluster: null });
     done.push(`${name} starts`);
   }
 

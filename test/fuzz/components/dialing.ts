@@ -3,7 +3,7 @@
  * does not must never be linked, and operators must hear why.
  */
 import { type ControlledClock, createControlledClock, type Millis } from "@phyxius/clock";
-import { createMesh, type Mesh } from "../../../src/cluster/mesh.ts";
+import { Mesh } from "../../../src/cluster/mesh.ts";
 import type { ProblemCode } from "../../../src/base/errors.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
 import { Wires } from "./fake-sockets.ts";
@@ -73,7 +73,7 @@ class Pair {
     const { name, secret = "secret", cluster = "cache", wire = [1, 2], aheadMs = 0 } = settings;
     const node = { name, heard: [] as string[], gone: [] as string[], problems: new Set<ProblemCode>() };
     const shown = () => ({ ...clock.now(), wallMs: (clock.now().wallMs + aheadMs) as Millis });
-    const mesh = createMesh(
+    const mesh = new Mesh(
       {
         sockets: wires.socketsAt(host),
         clock: { ...clock, now: shown },

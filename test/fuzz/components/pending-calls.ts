@@ -1,12 +1,12 @@
 /** The table of calls that wait for a reply behaves like a map, while some wait for long and others come and go. */
-import { createPendingCalls } from "../../../src/wire/transport/pending-calls.ts";
+import { PendingCalls } from "../../../src/wire/transport/pending-calls.ts";
 import type { RandomInt } from "../../../sim/cache/fuzzers/harness/random.ts";
 
 const STEPS = 60;
 const SLOTS_MAX = 32;
 
 export function checkPendingCalls(pick: RandomInt): string | null {
-  const calls = createPendingCalls<string>(SLOTS_MAX);
+  const calls = new PendingCalls<string>(SLOTS_MAX);
   const waiting = new Map<number, string>();
   let last = 0;
   for (let step = 0; step < STEPS; step++) {

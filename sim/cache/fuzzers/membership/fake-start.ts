@@ -2,7 +2,7 @@
 import { createControlledClock } from "@phyxius/clock";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { NO_VOTES } from "../../../../src/base/votes.ts";
-import { createArrival } from "../../../../src/replication/membership/arrival.ts";
+import { Arrival } from "../../../../src/replication/membership/arrival.ts";
 import { endOf, isEnd } from "../../../../src/replication/membership/incarnation-numbers.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { createParts, type MemberParts, membersNamed } from "./member-parts.ts";
@@ -192,7 +192,7 @@ export function playArrival(setting: Setting, limitMs: number): Played {
   const stage = new Stage(setting);
   const { fake, clock } = stage;
   const { catchUp, incarnations, membership } = fake;
-  const arrival = createArrival({
+  const arrival = new Arrival({
     ...setting,
     ...fake,
     ...WAITS,

@@ -4,11 +4,7 @@
  */
 import { isDeepStrictEqual } from "node:util";
 import { type ControlledClock, createControlledClock } from "@phyxius/clock";
-import {
-  type ChangeLog,
-  createChangeLog,
-  type RecordChange,
-} from "../../../../src/replication/near/change-log.ts";
+import { ChangeLog, type RecordChange } from "../../../../src/replication/near/change-log.ts";
 import type { Json } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { recordOf } from "../wal/entries.ts";
@@ -60,7 +56,7 @@ function reportAll(pick: RandomInt): Promise<string | null> {
     const story: Story = {
       pick,
       clock,
-      log: createChangeLog(clock, INCARNATION, 1, { sizes }),
+      log: new ChangeLog(clock, INCARNATION, 1, { sizes }),
       sizes,
       changes: [],
     };
@@ -81,7 +77,7 @@ function reportAll(pick: RandomInt): Promise<string | null> {
 /** The change log must bound the total length of its keys, and retain nothing when it has no subscribers. */
 async function overflow(pick: RandomInt, trail: string[]): Promise<void> {
   const clock = createControlledClock();
-  const log = createChangeLog(clock, INCARNATION, 1);
+  const log = new ChangeLog(clock, INCARNATION, 1);
   const key = "k".repeat(HUGE_KEY_LENGTH);
   function note(count: number): void {
     trail.push(`${count} changes of a huge key`);

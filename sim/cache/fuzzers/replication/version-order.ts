@@ -1,6 +1,6 @@
 /** Timestamps, and the versions of touches and loads, must be ordered among writes so that old values cannot come back. */
 import { compareVersions, formatVersion, type Version } from "../../../../src/base/version.ts";
-import { createHybridClock } from "../../../../src/replication/quorum/hybrid-clock.ts";
+import { HybridClock } from "../../../../src/replication/quorum/hybrid-clock.ts";
 import { createRevisions } from "../../../../src/replication/quorum/revisions.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { START_MS } from "../harness/virtual-time.ts";
@@ -66,7 +66,7 @@ const STAMPS_PER_MS = 1024;
 export function tryStamps(pick: RandomInt): void {
   const aheadMsMax = oneOf(pick, [0, 1, 500]);
   let [nowMs, backMs, highest] = [START_MS, 0, 0];
-  const stamps = createHybridClock({ nowMs: () => nowMs, latestMs: () => nowMs + backMs, aheadMsMax });
+  const stamps = new HybridClock({ nowMs: () => nowMs, latestMs: () => nowMs + backMs, aheadMsMax });
   for (let step = 0; step < STEPS; step++) {
     const stepMs = oneOf(pick, [0, 0, 0.5, 1, 700, -900]);
     nowMs += stepMs;

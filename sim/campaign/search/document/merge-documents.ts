@@ -1,3 +1,4 @@
+import { groupBy } from "../../../engine/kernel/collections.ts";
 import { mergeTallies } from "../tally.ts";
 import type { CampaignDocument, DocumentRow, KeptPlan } from "./document.ts";
 import { hasFewerMonitors, monitorLevelOf } from "./row-checks.ts";
@@ -65,12 +66,9 @@ export function withHunt(campaign: CampaignDocument, hunt: CampaignDocument): Ca
 
 /** Removes duplicates, because every shard replays its saved plans, and these are mostly the same. */
 function mergeKeptPlans(documents: readonly CampaignDocument[]): KeptPlan[] {
-  const plans = new Map<string, KeptPlan>();
-  for (const plan of documents.flatMap(({ keptPlans }) => keptPlans)) {
-    const name = JSON.stringify([plan.from, plan.file]);
-    if (!plans.has(name)) plans.set(name, plan);
-  }
-  return [...plans.values()];
+  const plans = documents.flatMap(({ keptPlans }) => keptPlans);
+  const groups = groupBy(plans, ({ from, file }) => JSON.stringify([from, file]));
+  return [...groups.values()].map(([first]) => first);
 }
 
 interface TimedDocumentRow {

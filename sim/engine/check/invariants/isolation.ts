@@ -7,7 +7,7 @@ import type { IsolationLevel } from "../transactions/isolation-levels.ts";
 import { type JudgedTransactions, judgeTransactions } from "../transactions/judge-transactions.ts";
 import { transactionIn } from "../transactions/log-transactions.ts";
 import { reportTransactions } from "../transactions/report-transactions.ts";
-import { createTransactionLog } from "../transactions/transaction-log.ts";
+import { TransactionLog } from "../transactions/transaction-log.ts";
 import type { TransactionFinding } from "../transactions/transaction-report.ts";
 import { UndecidedError } from "./linearizable-by-model.ts";
 
@@ -34,10 +34,10 @@ export function createIsolation(levels: readonly IsolationLevel[], initial: Data
 }
 
 function judgeRun(run: RunRecord, initial: Data): JudgedTransactions {
-  const { add, log } = createTransactionLog(initial);
+  const log = new TransactionLog(initial);
   for (const operation of recordedRun(run).operations) {
     try {
-      add(operation, transactionIn(operation));
+      log.add(operation, transactionIn(operation));
     } catch (error) {
       if (!(error instanceof HistoryProblem)) throw error;
       throw new Error(`${run.history[operation.line - 1]?.id}: ${error.message}`, { cause: error });

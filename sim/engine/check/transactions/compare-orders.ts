@@ -2,7 +2,7 @@ import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Disorder } from "../formats/remarks.ts";
 import type { IsolationLevel } from "./isolation-levels.ts";
 import { judgeTransactions } from "./judge-transactions.ts";
-import type { TransactionLog } from "./transaction-log.ts";
+import { TransactionLog } from "./transaction-log.ts";
 
 /**
  * Rejects a history of transactions whose verdict differs between line order and timestamp order.
@@ -22,7 +22,7 @@ export function compareOrders(
         "times aside",
     );
   }
-  const timed = { ...log, count: log.count, begins: log.beginsUs, ends: log.endsUs };
+  const timed = Object.assign(new TransactionLog(), log, { begins: log.beginsUs, ends: log.endsUs });
   const [byLines, byTimes] = [log, timed].map(
     (each) => judgeTransactions(each).levels.find(({ name }) => name === expect.name)?.verdict,
   );

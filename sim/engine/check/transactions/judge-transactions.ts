@@ -1,5 +1,4 @@
 import { createDirectFindings, type DirectAnomaly, type DirectFindings } from "./anomalies.ts";
-import { at } from "./columns.ts";
 import { type Cycle, ORDERS } from "./cycle.ts";
 import { createGraph } from "./dependency-graph.ts";
 import { gatherEvidence } from "./evidence.ts";
@@ -110,9 +109,8 @@ export function judgeTransactions(
 }
 
 /** Whether any key is overwritten instead of appended to. If so, the dependencies do not reveal the order of all writes. */
-export function hasRegisters({ kinds }: TransactionLog): boolean {
-  for (let part = 0; part < kinds.length; part++) if (at(kinds, part) === WRITE) return true;
-  return false;
+export function hasRegisters(log: TransactionLog): boolean {
+  return log.hasPart((kind) => kind === WRITE);
 }
 
 /** The checks whose verdict depends on the order of writes. */

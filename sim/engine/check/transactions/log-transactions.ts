@@ -5,12 +5,7 @@ import { type Part, transactionOf, type TransactionValue } from "../formats/tran
 import { canonicalText } from "../models/call.ts";
 import { at } from "./columns.ts";
 import { valueOf } from "./found.ts";
-import {
-  createTransactionLog,
-  FOUND_VALUE,
-  type TransactionLog,
-  type TransactionLogWriter,
-} from "./transaction-log.ts";
+import { TransactionLog, FOUND_VALUE } from "./transaction-log.ts";
 import { isWrite } from "./writers.ts";
 
 const NOTHING: TransactionValue = { group: null, parts: [] };
@@ -25,9 +20,9 @@ export async function logTransactions(
   items: AsyncIterable<HistoryItem>,
   initial?: Data,
 ): Promise<TransactionLog> {
-  const { add, log } = createTransactionLog(initial);
-  for await (const item of items) if (!("clockSkewMs" in item)) add(item, transactionIn(item));
-  if (!hasWrites(log)) addUnseenWriters(log, add);
+  const log = new TransactionLog(initial);
+  for await (const item of items) if (!("clockSkewMs" in item)) log.add(item, transactionIn(item));
+  if (!log.hasPart(isWrite)) addUnseenWriters(log);
   return log;
 }
 
@@ -54,13 +49,8 @@ export function transactionIn({ f, line, input, output, result }: RecordedOperat
   );
 }
 
-function hasWrites({ kinds }: TransactionLog): boolean {
-  for (let part = 0; part < kinds.length; part++) if (isWrite(at(kinds, part))) return true;
-  return false;
-}
-
 /** Adds an indeterminate writer for each value that was read, for histories that were published without their writes. */
-function addUnseenWriters(log: TransactionLog, add: TransactionLogWriter["add"]): void {
+function addUnseenWriters(log: TransactionLog): void {
   const { kinds, keys, keyNames, lists } = log;
   const found = new Map<string, Part>();
   const note = (f: Part["f"], key: Data, value: Data): void => {
@@ -84,7 +74,7 @@ function addUnseenWriters(log: TransactionLog, add: TransactionLogWriter["add"])
       output: null,
     } as const;
     const times = { callAt: -1, returnAt: Number.POSITIVE_INFINITY };
-    add({ ...unseen, ...times, result: "indeterminate" }, { group: null, parts: [part] });
+    log.add({ ...unseen, ...times, result: "indeterminate" }, { group: null, parts: [part] });
   }
 }
 

@@ -3,7 +3,7 @@ import type { Evidence } from "./evidence.ts";
 import type { Instants } from "./place-graph.ts";
 import type { RegisterReads } from "./register-reads.ts";
 import { schedule } from "./schedule.ts";
-import { createTransactionLog, FOUND_NOTHING, type TransactionLog, WRITE } from "./transaction-log.ts";
+import { TransactionLog, FOUND_NOTHING, WRITE } from "./transaction-log.ts";
 import { gatherVersions } from "./versions.ts";
 import {
   isImplied,
@@ -108,7 +108,7 @@ function logAround({ log, isCommitted, writers }: Evidence, some: readonly numbe
       earlier.set(writer, (earlier.get(writer) ?? new Set()).add(write));
     }
   }
-  const sub = createTransactionLog(log.initial);
+  const sub = new TransactionLog(log.initial);
   const add = (each: number, isKept: (part: number) => boolean): void => {
     const parts = [];
     for (let part = at(partsFrom, each); part < at(partsFrom, each + 1); part++) {
@@ -134,5 +134,5 @@ function logAround({ log, isCommitted, writers }: Evidence, some: readonly numbe
   for (const [each, writes] of [...earlier].sort(([a], [b]) => begin(a) - begin(b)))
     add(each, (part) => writes.has(part));
   for (const each of inOrder.slice(from)) if (within.has(each)) add(each, () => true);
-  return sub.log;
+  return sub;
 }

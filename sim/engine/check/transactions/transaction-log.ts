@@ -2,7 +2,7 @@ import type { ResultKind } from "../../contract/history.ts";
 import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { type Column, createColumn, at, push } from "./columns.ts";
-import { createValueNumbers, type ValueNumbers } from "./numbers-of.ts";
+import { createValueNumbers } from "./numbers-of.ts";
 import type { TransactionValue } from "../formats/transaction-parts.ts";
 
 /** This and the following constants are the kinds of "part", which is a single read or write in a transaction. */
@@ -22,58 +22,25 @@ export const FOUND_OTHER_LIST = 5;
  * writes), keys and values are all numbered. Nearly every list read is a prefix of its key's longest list, so only its length is
  * stored.
  */
-export interface TransactionLog {
-  readonly count: number;
-  readonly results: readonly ResultKind[];
-  readonly clients: readonly number[];
-  /** The start and end position of each transaction. One precedes another if it ends before the other begins. */
-  readonly begins: readonly number[];
-  readonly ends: readonly number[];
-  /** The start and end times in microseconds. They are complete only if every transaction has timestamps. */
-  readonly beginsUs: readonly number[];
-  readonly endsUs: readonly number[];
-  readonly lines: readonly number[];
-  readonly clientNames: readonly string[];
-  /** The parts of transaction t have the indexes `partsFrom[t]` to `partsFrom[t + 1] - 1`. */
-  readonly partsFrom: Column;
-  readonly kinds: Column;
-  readonly keys: Column;
-  readonly values: Column;
-  readonly owners: Column;
-  readonly keyNames: readonly Data[];
-  /** The longest list read from each key, not counting reads that contradict earlier ones. */
-  readonly lists: readonly (Column | undefined)[];
-  readonly otherLists: readonly Int32Array[];
-  readonly otherListKeys: readonly number[];
-  readonly numbers: ValueNumbers;
-  readonly initial: Data;
-}
-
-export interface TransactionLogWriter {
-  readonly add: (operation: RecordedOperation, transaction: TransactionValue) => void;
-  readonly log: TransactionLog;
-}
-
-export function createTransactionLog(initial: Data = null): TransactionLogWriter {
-  const log = new GrowingLog(initial);
-  return { add: (operation, transaction) => log.add(operation, transaction), log };
-}
-
-class GrowingLog implements TransactionLog {
+export class TransactionLog {
   readonly results: ResultKind[] = [];
   readonly clients: number[] = [];
+  /** The start and end position of each transaction. One precedes another if it ends before the other begins. */
   readonly begins: number[] = [];
   readonly ends: number[] = [];
+  /** The start and end times in microseconds. They are complete only if every transaction has timestamps. */
   readonly beginsUs: number[] = [];
   readonly endsUs: number[] = [];
   readonly lines: number[] = [];
   readonly clientNames: string[] = [];
+  /** The parts of transaction t have the indexes `partsFrom[t]` to `partsFrom[t + 1] - 1`. */
   readonly partsFrom = createColumn();
   readonly kinds = createColumn();
   readonly keys = createColumn();
   readonly values = createColumn();
   readonly owners = createColumn();
   readonly keyNames: Data[] = [];
+  /** The longest list read from each key, not counting reads that contradict earlier ones. */
   readonly lists: (Column | undefined)[] = [];
   readonly otherLists: Int32Array[] = [];
   readonly otherListKeys: number[] = [];
@@ -83,7 +50,7 @@ class GrowingLog implements TransactionLog {
   private readonly clientNumbers = new Map<string, number>();
   private readonly keyNumbers = new Map<Data, number>();
 
-  constructor(initial: Data) {
+  constructor(initial: Data = null) {
     this.initial = initial;
     this.initialNumber = this.numbers.numberOf(initial);
     push(this.partsFrom, 0);
@@ -91,6 +58,11 @@ class GrowingLog implements TransactionLog {
 
   get count(): number {
     return this.results.length;
+  }
+
+  /** Whether any read or write is of a kind that passes the test. */
+  hasPart(isWanted: (kind: number) => boolean): boolean {
+    return this.kinds.data.subarray(0, this.kinds.length).some(isWanted);
   }
 
   private keyNumber(key: Data): number {

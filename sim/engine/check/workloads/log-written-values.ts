@@ -4,7 +4,7 @@ import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import type { Part } from "../formats/transaction-parts.ts";
 import { canonicalText } from "../models/call.ts";
-import { createTransactionLog, type TransactionLog } from "../transactions/transaction-log.ts";
+import { TransactionLog } from "../transactions/transaction-log.ts";
 import { IN_THE_BEGINNING, initialList } from "./workload.ts";
 
 /**
@@ -27,7 +27,7 @@ export function logWrittenValues(
   operations: readonly RecordedOperation[],
   initial?: Data,
 ): { readonly log: TransactionLog; readonly notes: readonly string[] } {
-  const { add, log } = createTransactionLog();
+  const log = new TransactionLog();
   const beginning = initialList(initial);
   const hasKeys = operations.every(({ key }) => key !== null);
   const objectOf = ({ key }: RecordedOperation): string | null => (hasKeys ? key : null);
@@ -53,7 +53,7 @@ export function logWrittenValues(
       key: registerOf(object, value),
       value: true,
     }));
-    if (parts.length > 0) add(IN_THE_BEGINNING, { group: null, parts });
+    if (parts.length > 0) log.add(IN_THE_BEGINNING, { group: null, parts });
   }
   const isSet = operations.some(({ f }) => f === "add" || f === "broadcast");
   const unwritten = new Set<string>();
@@ -80,7 +80,7 @@ export function logWrittenValues(
         parts.push({ f: "read", key: registerOf(object, value), value: found.has(text) ? true : null });
       }
     }
-    add(operation, { group: null, parts });
+    log.add(operation, { group: null, parts });
   }
   const note = `values that were read and never written, which count as initial values and are not checked: ${unwritten.size}.`;
   return { log, notes: unwritten.size === 0 ? [] : [note] };
