@@ -94,8 +94,12 @@ export function createPolicy(bug) {
   return {
     name: "lease",
     summary: "range leases on a Raft log, with local reads and lease transfers",
-    promises: ["linearizable", "no-thin-air"],
-    faultBudget: { summary: "any crashes that keep the journal", ownersLost: (n) => Math.floor((n - 1) / 2) },
+    promises: ["linearizable", "no-thin-air", "operations-end"],
+    faultBudget: {
+      summary: "any crashes that keep the journal",
+      ownersLost: (n) => Math.floor((n - 1) / 2),
+      clockBounds: () => ({ driftPpm: 100_000 }),
+    },
     background: [],
     durability: ["journal"],
     honoursDeadlines: true,
