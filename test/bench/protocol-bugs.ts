@@ -2,7 +2,7 @@
  * Searches for each bug of `protocols/` with the command that an author would use, until the first finding or a limit of CPU time.
  * It then shrinks and explains the finding, and keeps the text in `reports/protocols/`. It needs Linux.
  *
- *     npm run bench -- protocols [SECONDS] [curp | vr | raft | curp:BUG | vr:correct]...
+ *     npm run bench -- protocols [SECONDS] [curp | vr | raft | lease | curp:BUG | vr:correct]...
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -88,7 +88,10 @@ export async function protocolFigures(
       const bug = bugs[name];
       if (replay === undefined || bug === undefined) continue;
       const plan = `${base}.plan.json`;
-      const failure = ["--invariant", /commits-agree|one-leader-per-term/.exec(title)?.[0] ?? "linearizable"];
+      const failure = [
+        "--invariant",
+        /commits-agree|one-leader-per-term|operations-end/.exec(title)?.[0] ?? "linearizable",
+      ];
       await cacheSim(
         ["shrink", ...replay.split(" "), ...failure, "--candidates", "300", "--out", plan],
         Infinity,
