@@ -195,7 +195,8 @@ function programOf(steps: readonly Step[]): string {
 /** A part of a scenario is completed by a name. The settings of the server and of a study have tests of their own. */
 function scenariosOf(steps: readonly Step[]): string[] {
   return steps.flatMap((step, index) => {
-    if (step.kind !== "yaml" || /^(?:max-memory|tls-cert|settings|- uses):/m.test(step.text)) return [];
+    if (step.kind !== "yaml" || /^(?:max-memory|tls-cert|settings|nodeFailures|- uses):/m.test(step.text))
+      return [];
     return /^name:/m.test(step.text)
       ? step.text
       : `name: part-${index}\nstory: A part of a scenario.\n${step.text}`;

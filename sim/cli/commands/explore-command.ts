@@ -71,7 +71,8 @@ async function exploreStudies(
       const report = withDeployments(results, study, registry);
       status.clear();
       const invocation = {
-        file,
+        // The suggested commands name the study as the user did, rather than by its path inside the package.
+        file: files[index] ?? file,
         isFull: flags.full,
         isQuick: flags.quick,
         hasReports: flags.out !== undefined,

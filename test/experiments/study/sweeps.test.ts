@@ -37,7 +37,7 @@ test("a policy comparison over parameter ranges reports figures for each paramet
   });
   expect(report.conditions).toEqual(["load 2", "load 4", "world wide"]);
   const series = seriesOf(report);
-  expect(series.flatMap(tablesOf).map(({ rows }) => rows.flat().join(" "))).toEqual([
+  expect(series.flatMap(tablesOf).map(({ rows }) => (rows.flat() as string[]).join(" "))).toEqual([
     "abd 1000/s 1000/s",
     "abd 2ms 4ms",
     expect.stringContaining("abd 100%"),
