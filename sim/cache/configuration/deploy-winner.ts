@@ -1,10 +1,12 @@
 /** Converts a study's winner into a configuration for the server and the library. `configure-scenario.ts` does the reverse. */
 import { inspect } from "node:util";
+import { DEFAULT_LIMITS } from "../../../src/base/options.ts";
 import { capacityOptionsOf } from "../../../src/command/node-options.ts";
 import { flagOf } from "../../../src/command/settings.ts";
 import { policyNamed } from "../../../src/policies/index.ts";
 import type { Policy } from "../../../src/policies/policy.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
+import { realKeyCountOf } from "../../engine/plan/sampling-factor.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import type { StudyReport } from "../../experiments/study/explore.ts";
@@ -58,6 +60,10 @@ function deploymentOf(scenario: Scenario, text: string, policy: Policy): object 
   });
   const capacity = capacityOptionsOf({ maxMemory });
   const served: Record<string, unknown> = { ...capacity.limits, eviction: capacity.eviction ?? "refuse" };
+  // A scenario with a memory limit also has the default record limits, which do not matter if all keys fit within them.
+  for (const name of ["recordsMax", "stubsMax"] as const)
+    if (limits[name] === DEFAULT_LIMITS[name] && realKeyCountOf(scenario) <= limits[name])
+      served[name] = limits[name];
   const libraryOnly = Object.entries({ ...ttl, ...limits, eviction }).flatMap(([name, value]) =>
     value === served[name] ? [] : name,
   );

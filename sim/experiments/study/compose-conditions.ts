@@ -4,6 +4,8 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type StudyCondition, namesOf, ONLY, type StudyInput } from "./study.ts";
 import { shippedCpu } from "./model-error.ts";
 import { pointsOf } from "./sweep.ts";
+import { membersAtFirst } from "../../engine/contract/members.ts";
+import { regionNames } from "../../engine/plan/scenario/scenario-regions.ts";
 import { parseScenario } from "../../engine/plan/load/parse-scenario.ts";
 import { isMapping } from "../../engine/plan/scenario/scenario-configuration.ts";
 
@@ -57,7 +59,7 @@ export function composeConditions(
       const { cpu, ...composed } = withoutUnusedDisks(
         layers.reduce<Fields>((sofar, { changes }) => changed(sofar, changes), unswept),
       );
-      const parsed = parseScenario({ ...composed, ...(cpu !== "none" && { cpu }) }, file, known);
+      const parsed = parseWithClients({ ...composed, ...(cpu !== "none" && { cpu }) }, file, known);
       const origins: Origins = { ...chosen, setting: [setting, settingPart] };
       for (const finding of parsed.problems) {
         const layer = layers.findLast(({ changes }) => setsPath(changes, finding.path.slice(0, 2)));
@@ -76,6 +78,20 @@ export function composeConditions(
       conditions.push({ cluster, network, faults, workload, ...parts, scenarios });
   }
   return { conditions, findings: [...findings.values()] };
+}
+
+/** Parses a scenario. If the default placement would leave a region without clients, all regions get equal shares instead. */
+function parseWithClients(fields: Fields, file: string, known: KnownNames): ReturnType<typeof parseScenario> {
+  const parsed = parseScenario(fields, file, known);
+  if (parsed.scenario?.network.regions === undefined || parsed.problems.length > 0) return parsed;
+  const { cluster, workload } = parsed.scenario;
+  const from = regionNames(parsed.scenario.network.regions);
+  const homes = membersAtFirst(parsed.scenario).slice(0, workload.clients);
+  const hasClient = (region: string): boolean =>
+    homes.some((home) => cluster.zones?.[region]?.includes(home));
+  if (workload.from !== undefined || workload.clients === 0 || from.every(hasClient)) return parsed;
+  const defaults = { from, clients: Math.max(workload.clients, from.length) };
+  return parseScenario({ ...fields, workload: merged(defaults, fields["workload"] ?? {}) }, file, known);
 }
 
 /** One point of a sweep: its names, and its changes to the scenario, each with its path in the study's file. */

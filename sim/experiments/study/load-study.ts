@@ -123,7 +123,7 @@ export function loadStudy(text: string, file: string, known: KnownNames): Loaded
       baseline: (baseline as StudyCandidate).name,
       seeds,
       ...(input.confirmSeeds !== undefined && { confirmSeeds: input.confirmSeeds }),
-      ...(years.length > 0 && { years }),
+      ...(years.length > 0 && { years, nodeFailures: input.nodeFailures }),
       precision: input.precision ?? null,
       cost,
       ...(input.cost === undefined && { defaultCosts }),

@@ -12,6 +12,7 @@ import {
   workloadOperations,
 } from "../../engine/check/measures/workload-operations.ts";
 import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
+import { realKeyCountOf, samplingFactorOf } from "../../engine/plan/sampling-factor.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { originCapacity } from "../../engine/world/origin/origin-settings.ts";
@@ -21,6 +22,8 @@ export interface ShortRun {
   readonly reason: string;
   /** The highest value that a longer run could reach, if that is known. */
   readonly atMost?: number;
+  /** Set if a run that is long enough is certain to give a value above 0. */
+  readonly isAboveZero?: true;
 }
 
 /** Statistics from the end of a run, between its last fault or rate change and the end of its traffic. */
@@ -30,6 +33,8 @@ export interface RunTail {
   readonly windowMs: number;
   /** The age of the oldest outdated value that was read and never seen to be replaced. 0 if there is none. */
   readonly staleMs: number;
+  /** How many keys the clients had tried to store, and not deleted, when the measurement began. */
+  readonly keysAtStart?: number;
 }
 
 interface Counts {
@@ -48,12 +53,20 @@ const DEVIATIONS = 3;
  * growth from empty gives a factor of 5/3.
  */
 const GROWTH_MIN = 1.2;
+/** The measures that get worse if full nodes evict values, and those that get worse if full nodes reject writes. */
+const MISSES = /^hit-ratio$|^origin-/;
+const MISSES_AND_FAILURES = /^hit-ratio$|^origin-|availability|^goodput$|^throughput$|-p\d/;
+/** The approximate size of a key and the quotes of its value. */
+const RECORD_OVERHEAD_BYTES = 8;
 
 export function endingOf(outcome: Outcome): RunTail {
   const { fromUs, untilUs, seconds } = windowOf(outcome.record);
   const calmUs = recoveryPeriods(outcome, untilUs).findLast((period) => period.fromUs < untilUs)?.fromUs ?? 0;
   const thirdUs = (untilUs - Math.max(fromUs, calmUs)) / 3;
+  const writes = outcome.record.history.filter(({ kind, callUs }) => kind !== "get" && callUs < fromUs);
+  const lastWrites = new Map(writes.map(({ key, kind }) => [key, kind]));
   return {
+    keysAtStart: [...lastWrites.values()].filter((kind) => kind !== "delete").length,
     middleThird: countsIn(outcome, untilUs - 2 * thirdUs, untilUs - thirdUs),
     lastThird: countsIn(outcome, untilUs - thirdUs, untilUs),
     windowMs: 1000 * seconds,
@@ -96,7 +109,8 @@ export function shortRunOf(
   scenario: Scenario,
   endings: readonly RunTail[],
 ): ShortRun | undefined {
-  if (scenario.origin === undefined) return undefined;
+  const filling = fillingOf(measure, scenario, endings);
+  if (filling !== undefined || scenario.origin === undefined) return filling;
   if (isQueueGrowing(scenario.origin, endings))
     return {
       reason: "the origin is saturated, and its queue still grows when the runs end. Lengthen phases.safety",
@@ -113,6 +127,24 @@ export function shortRunOf(
     reason:
       "a run ends while an outdated value is still stored. Lower application.ttl, or lengthen phases.safety",
     ...(ttl !== undefined && { atMost: staleMs + ttl + stale }),
+  };
+}
+
+/** Detects a working set that exceeds the nodes' memory limit, but has not filled them when the measurement begins. */
+function fillingOf(measure: string, scenario: Scenario, endings: readonly RunTail[]): ShortRun | undefined {
+  const { cluster, workload, application, thresholds, configuration: { nodeOptions } = {} } = scenario;
+  const { recordsMax = Infinity, bytesMax = Infinity, stubsMax } = { ...nodeOptions?.limits, ...thresholds };
+  const evicts = stubsMax !== undefined || nodeOptions?.eviction === "lru";
+  if (application?.warm === true || !(evicts ? MISSES : MISSES_AND_FAILURES).test(measure)) return undefined;
+  const { min = 8, max = 8 } = workload.valueLength ?? {};
+  const perNode = Math.min(recordsMax, bytesMax / ((min + max) / 2 + RECORD_OVERHEAD_BYTES));
+  const capacity = (perNode * (cluster.machines.length - cluster.spares.length)) / cluster.replication;
+  const keyCount = realKeyCountOf(scenario);
+  if (keyCount <= capacity || Number(application?.warm) >= capacity) return undefined;
+  const factor = samplingFactorOf(scenario);
+  if (endings.every(({ keysAtStart = 0 }) => keysAtStart * factor >= capacity)) return undefined;
+  return {
+    reason: `only about ${Math.round(capacity)} of the ${keyCount} keys fit in memory, which is not yet full when the measurement begins. Raise the limit, set application.warm, or lengthen workload.warmUp`,
   };
 }
 

@@ -33,6 +33,8 @@ export interface StudyRow {
   readonly overlap?: Overlap;
   /** How many failures leave every key available. Missing if the system does not declare it. */
   readonly tolerance?: Tolerance;
+  /** Set if the faults include a partition with the shape `zone-outage`. */
+  readonly hasZoneOutage?: true;
   /** Older reports lack this field. */
   readonly capacity?: Capacity;
   readonly broken: readonly BrokenTally[];

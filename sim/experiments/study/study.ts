@@ -175,6 +175,7 @@ export interface Year {
 }
 
 export interface Study {
+  readonly nodeFailures?: StudyInput["nodeFailures"];
   readonly name: string;
   readonly story: string;
   readonly assumptions?: readonly string[];

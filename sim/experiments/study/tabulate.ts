@@ -14,6 +14,7 @@ import {
   type Study,
 } from "./study.ts";
 import { countEach, sumOf } from "../../engine/kernel/collections.ts";
+import { dataLossOf } from "./data-loss.ts";
 import { findDrifts } from "./drift.ts";
 import { arrivalsOf } from "./arrivals.ts";
 import { latencyByRegion } from "./regions.ts";
@@ -64,7 +65,8 @@ export function tabulate(
     cells.map((cell) => {
       const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
       const cpu = valueOf(cell, "cpu-utilisation") === null ? undefined : scenario.cpu;
-      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, sampler, figuresOf.get(cell) ?? [])];
+      const [own, tolerated] = [figuresOf.get(cell) ?? [], valueOf(cell, "write-node-tolerance")];
+      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, sampler, own, tolerated)];
     }),
   );
   const estimateOf = (cell: StudyCell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
@@ -80,6 +82,7 @@ export function tabulate(
     const { name, policy, setting } = cell.candidate;
     const scenario = scenarios.get(setting) as Scenario;
     const unsupported = unsupportedIn(cell);
+    const shapes = scenario.faults.flatMap((fault) => ("shape" in fault ? fault.shape : []));
     const [readNodes, writeNodes, readZones, writeZones] = TOLERANCES.map((each) => valueOf(cell, each.name));
     const tolerance =
       readNodes === null ? undefined : ({ readNodes, writeNodes, readZones, writeZones } as Tolerance);
@@ -100,6 +103,7 @@ export function tabulate(
       })),
       ...yearlyOf(study, cell, estimatesOf, tolerance),
       ...(tolerance && { tolerance }),
+      ...(shapes.includes("zone-outage") && { hasZoneOutage: true as const }),
       capacity: capacityOf(scenario, policy, valueOf(cell, "cpu-utilisation")),
       broken: tallyBroken(cell.runs),
       evidence: cell.runs.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined),
@@ -138,16 +142,19 @@ export function tabulate(
 }
 
 function estimatesIn(
-  { measures, bounds }: Study,
+  study: Study,
   scenario: Scenario,
   cell: StudyCell,
   sampler: Sampler,
   figures: readonly (readonly Figure[])[],
+  tolerated: number | null,
 ): Estimate[] {
+  const { measures, bounds } = study;
+  const dataLoss = dataLossOf(study, scenario.cluster, cell.promises, tolerated ?? 0);
   return measures.map((name, index) => {
     const measure = measureByName(name) as Measure;
     const perRun = perRunOf(measure, figures[index] ?? [], { bounds, firstSeed: cell.runs[0]?.seed ?? 1 });
-    const shortRun = shortRunOf(name, scenario, endingsOf(cell));
+    const shortRun = (name === "lost-writes" && dataLoss) || shortRunOf(name, scenario, endingsOf(cell));
     const model = cpuModelOf(measure, scenario, cell.candidate.policy);
     const isRerun =
       (model ?? perRun ?? measure.companion ?? measure.probeDelayMs) === undefined &&

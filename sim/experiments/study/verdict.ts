@@ -8,6 +8,7 @@ export type BoundOutcome = "met" | "missed" | "undecided" | "no-evidence";
 
 /** Judges an estimate against a bound. If the runs ended too early, the bound is met only if longer runs would meet it too. */
 export function verdictOf(bound: Bound, estimate: Estimate): BoundOutcome {
+  if (estimate.shortRun?.isAboveZero === true && bound.limit === 0) return "missed";
   if (dependsOnSpeed(bound, estimate)) return "undecided";
   const verdict = measuredVerdict(bound, estimate);
   if (verdict !== "met" || estimate.shortRun === undefined) return verdict;

@@ -85,6 +85,10 @@ test.each([
   ],
   [{ cache: { ttlJitter: 0.2 } }, "The server lacks ttlJitter, so use the library."],
   [{ cache: { limits: { bytesMax: 1e9 } } }, "The server lacks bytesMax, so use the library."],
+  [
+    { cache: { limits: { bytesMax: 5e6 } }, workload: { keys: 50_000, valueLength: 1000 } },
+    "The server lacks bytesMax, so use the library.",
+  ],
   [{ cache: { eviction: "lru" } }, "The server lacks eviction, so use the library."],
 ])(
   "the recommended server config warns that the settings %j cannot be used on a real server",

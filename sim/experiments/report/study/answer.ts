@@ -193,6 +193,8 @@ function eliminatedText(
   const name = bound.split(/\s|[<>=]/)[0] ?? "";
   if (verdict === "undecided" && estimate?.shortRun !== undefined)
     return `is undecided on "${bound}"${where}, because ${estimate.shortRun.reason}.`;
+  if (estimate?.shortRun?.isAboveZero === true && !estimate.value)
+    return `misses "${bound}"${where}, because ${estimate.shortRun.reason}.`;
   if (estimate?.perRun !== undefined) {
     const { runCount, worst, failedCounts } = estimate.perRun;
     const worstText =

@@ -18,6 +18,9 @@ export interface Review extends StudyConclusion {
   readonly limits: readonly string[];
 }
 
+const ZONE_OUTAGE =
+  "zone-outage only cuts a zone off: its nodes stay up, and its clients keep using them. To crash them, list a fault such as { kind: crash, among: n1, at: 2s, lasts: 3s } for each node of the zone.";
+
 export function reviewOf(report: StudyReport): Review {
   const { headline, reasons, others } = answerOf(report, conductsOf(report));
   const { rows, search, deployments = [], assumptions = [] } = report;
@@ -32,6 +35,7 @@ export function reviewOf(report: StudyReport): Review {
     return [...server, { title: `In a program${where}:`, text: libraryCode.trimEnd() }];
   });
   const first = [...caveats, ...capacityTexts(chosen)];
+  if (rows.some(({ hasZoneOutage }) => hasZoneOutage)) first.unshift(ZONE_OUTAGE);
   return {
     headline,
     reasons: [...first, ...reasons],
@@ -95,11 +99,14 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
 /** Says how many failed nodes and zones a policy survives, as in "1 node" or "reads 2 nodes, writes 0 nodes". */
 function toleranceText(rows: StudyReport["rows"], policy: string): string {
   const all = rows.flatMap((row) => (row.policy === policy && row.tolerance) || []);
+  const hasZones = rows.some(({ hasZoneOutage, regions }) => (hasZoneOutage ?? regions) !== undefined);
   const [reads, writes] = (["read", "write"] as const).map((kind) => {
     const [nodes = 0, zones = 0] = (["Nodes", "Zones"] as const).map((unit) =>
       Math.min(...all.map((each) => each[`${kind}${unit}`])),
     );
-    return counted(nodes, "node") + (zones > 0 ? ` or ${counted(zones, "zone")}` : "");
+    return (
+      counted(nodes, "node") + (zones > 0 ? ` or ${counted(zones, "zone")}` : hasZones ? " but 0 zones" : "")
+    );
   });
   return all.length === 0 ? "" : reads === writes ? `${reads}` : `reads ${reads}, writes ${writes}`;
 }
@@ -108,6 +115,7 @@ function boundCell(judged: JudgedBound | undefined): TableCell {
   if (judged === undefined) return "excluded";
   const { verdict, measure, estimate } = judged;
   if (verdict === "undecided" || verdict === "no-evidence") return verdict.replace("-", " ");
+  if (estimate.shortRun?.isAboveZero === true && !estimate.value) return { text: verdict, means: "bad" };
   return { text: `${verdict}: ${worstText(measure, [estimate])}`, means: verdict === "met" ? "ok" : "bad" };
 }
 

@@ -1,0 +1,150 @@
+/** A study must not meet a bound only because its runs leave out a region, a failure or a full memory. */
+import { describe, expect, test } from "vitest";
+import { knownNames } from "../../../sim/cli/known.ts";
+import { type Figure, ratio, value } from "../../../sim/engine/check/measures/measure.ts";
+import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
+import { reviewOf } from "../../../sim/experiments/report/study/review.ts";
+import { addCurves, type CellResult, type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
+import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
+import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
+import type { Study } from "../../../sim/experiments/study/study.ts";
+
+function studyOf(fields: object): Study {
+  const input = { name: "s", story: "Why.", policies: ["abd"], cost: "messages", seeds: 2, ...fields };
+  const loaded = loadStudy(JSON.stringify(input), "s.json", knownNames);
+  if (!loaded.ok) throw new Error(loaded.problems.map(renderProblem).join("\n"));
+  return loaded.value;
+}
+
+/** Runs a study on given figures, in which no request fails and no write is lost. */
+function reportOn(
+  fields: object,
+  { tolerated = 0, keysAtStart = 0, until = [] as string[] } = {},
+): Promise<StudyReport> {
+  const counts = { seconds: 1, requests: 1, failures: 0, queries: 0, waitedUs: 0 };
+  const ending = { middleThird: counts, lastThird: counts, windowMs: 3000, staleMs: 0, keysAtStart };
+  const figureOf = (name: string): Figure => {
+    if (name.endsWith("tolerance")) return value(name.includes("node") ? tolerated : 0);
+    if (name === "lost-writes") return ratio(0, 10_000);
+    return /availability|messages/.test(name) ? ratio(10_000, 10_000) : NOTHING;
+  };
+  const perform = async ({ firstSeed, lastSeed, measures }: CellTask): Promise<CellResult> => ({
+    promises: [{ invariant: "acknowledged-writes-survive", until }],
+    runs: Array.from({ length: lastSeed - firstSeed + 1 }, (_, index) => ({
+      seed: firstSeed + index,
+      figures: measures.map(figureOf),
+      broken: [],
+      curves: addCurves([]),
+      windowSeconds: 3,
+      ending,
+      error: null,
+    })),
+  });
+  return explore(studyOf(fields), { pool: { slotCount: 1, perform, close: async () => undefined } });
+}
+
+const verdictOf = ({ search }: StudyReport): string | undefined =>
+  search?.candidates[0]?.bounds?.[0]?.verdict;
+const network = { regions: { roundTrips: { us: { eu: "70ms", asia: "150ms" }, eu: { asia: "200ms" } } } };
+
+describe("the clients of a study with three regions", () => {
+  const workloadOf = (scenario: object): unknown[] => {
+    const [loaded] = studyOf({ scenario: { network, ...scenario } }).conditions[0]?.scenarios.values() ?? [];
+    return [loaded?.workload.clients, loaded?.workload.from];
+  };
+  const all = ["us", "eu", "asia"];
+
+  test.each([
+    [{ workload: { clients: 2, rate: "10/s" } }, [3, all]],
+    [
+      { cluster: { machines: 6, zones: { us: ["n1", "n2", "n3", "n4"], eu: ["n5"], asia: ["n6"] } } },
+      [4, all],
+    ],
+    [{ workload: { clients: 2, from: "us" } }, [2, ["us"]]],
+    [{}, [4, undefined]],
+  ])("%j gives the count and places %j", (scenario, expected) => {
+    expect(workloadOf(scenario)).toEqual(expected);
+  });
+
+  test("rejects a region without a machine", () => {
+    expect(() => workloadOf({ cluster: { machines: 2 } })).toThrow('"asia" has no machine');
+  });
+
+  test("rejects too few clients if adding some would change the load", () => {
+    expect(() => workloadOf({ workload: { clients: 2 } })).toThrow(
+      '"asia" would get no client: set workload.clients to 3',
+    );
+  });
+});
+
+describe("a bound on lost writes with nodeFailures", () => {
+  const study = (cluster: object, bound = "lost-writes = 0", repair = "10m"): object => ({
+    scenario: { cluster },
+    nodeFailures: { rate: "12/year", repair },
+    bounds: [bound],
+  });
+
+  test.each([
+    ["one node in memory", "missed", study({ machines: 1 }), {}],
+    ["one node and a limit above 0", "undecided", study({ machines: 1 }, "lost-writes < 1%"), {}],
+    ["one node with a log", "met", study({ machines: 1, durability: "journal" }), {}],
+    ["writes to two of three nodes", "met", study({ machines: 3 }), { tolerated: 1 }],
+    ["writes to one of three nodes", "missed", study({ machines: 3 }), { tolerated: 2 }],
+    // Both nodes are down 2 * 12 * 12 / 365 = 0.79 times a year.
+    ["two nodes with slow repairs", "missed", study({ machines: 2 }, undefined, "24h"), {}],
+    [
+      "a lossy failover",
+      "undecided",
+      study({ machines: 3, durability: "journal" }),
+      { until: ["failed-over"] },
+    ],
+  ])("for %s is %s", async (_, expected, fields, given) => {
+    expect(verdictOf(await reportOn(fields, given))).toBe(expected);
+  });
+
+  test("gives the reason instead of the 0% that the runs measured", async () => {
+    const { table, others } = reviewOf(await reportOn(study({ machines: 1 })));
+    expect(table.rows[0]?.[1]).toEqual({ text: "missed", means: "bad" });
+    expect(others[0]).toMatch(/^abd misses "lost-writes = 0", because nodeFailures .* journal\.$/);
+  });
+});
+
+describe("a bound on write availability with 5 MB for values of 1 KB", () => {
+  const study = (keys: number, eviction: string): object => ({
+    scenario: {
+      cluster: { machines: 1 },
+      cache: { eviction, limits: { bytesMax: 5e6 } },
+      workload: { keys, valueLength: 1000 },
+    },
+    bounds: ["write-availability >= 99%"],
+  });
+
+  test.each([
+    [50_000, "refuse", 300, "undecided"],
+    [50_000, "refuse", 6000, "met"],
+    [50_000, "lru", 300, "met"],
+    [4000, "refuse", 300, "met"],
+  ])(
+    "with %d keys, eviction %s and %d keys stored at the start is %s",
+    async (keys, eviction, keysAtStart, expected) => {
+      expect(verdictOf(await reportOn(study(keys, eviction), { keysAtStart }))).toBe(expected);
+    },
+  );
+
+  test("says what to change", async () => {
+    const { others } = reviewOf(await reportOn(study(50_000, "refuse")));
+    expect(others[0]).toMatch(/about 4960 of the 50000 keys fit in memory.*lengthen workload\.warmUp/);
+  });
+});
+
+test("a study with zone-outage shows a zone tolerance of 0, and says that the zone's nodes stay up", async () => {
+  const scenario = {
+    cluster: { machines: 3, zones: { us: ["n1", "n2"], eu: ["n3"] } },
+    faults: [{ kind: "partition", shape: "zone-outage", among: "us" }],
+  };
+  const { reasons, table } = reviewOf(
+    await reportOn({ scenario, bounds: ["availability >= 99%"] }, { tolerated: 1 }),
+  );
+  expect(reasons[0]).toMatch(/its nodes stay up.*kind: crash/);
+  expect(table.notes).toContain("Failures tolerated by each: 1 node but 0 zones.");
+});
