@@ -140,6 +140,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     ...(phases.times !== undefined && { progress: { demanded: clients.demanded(), ...quorum } }),
     owners: (key) =>
       memoized(ownersByKey, key, () => system.owners(key, made, latestMembers(machines)?.names)),
+    clockBounds: system.clockBoundsOf?.(plan),
     ownersLost: guarantees?.faultBudget?.ownersLost?.(plan.cluster.replication, parameters),
     replicasNeeded: guarantees?.faultBudget?.replicasNeeded?.(plan.cluster.replication, parameters ?? {}),
     recovery: system.recoveryOf?.(plan),

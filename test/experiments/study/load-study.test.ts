@@ -195,13 +195,13 @@ test("the example policy comparisons and workloads in the documentation are vali
   const blocks = [...pages.join("\n").matchAll(/^```yaml\n([^]*?)^```/gm)].map((block) => block[1] as string);
   const studies = blocks.map((block) => {
     if (/^name: /m.test(block)) return block;
-    if (block.startsWith("settings:"))
+    if (/^(?:settings|nodeFailures):/.test(block))
       return `name: s\nstory: Why.\npolicies: [abd]\nscenario: { cluster: { machines: 5 } }\n${block}`;
     const inside = block.replaceAll(/^/gm, "  ");
     return `name: s\nstory: Why.\npolicies: [abd]\nscenario:\n${inside}`;
   });
-  expect(studies).toHaveLength(6);
-  expect(studies.map(problemsOf)).toEqual([[], [], [], [], [], []]);
+  expect(studies).toHaveLength(7);
+  expect(studies.flatMap(problemsOf)).toEqual([]);
 });
 
 test.each(readdirSync(folder).filter((file) => file.endsWith(".yaml")))(

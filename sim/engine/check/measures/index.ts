@@ -309,6 +309,7 @@ const DEFINITIONS: readonly Definition[] = [
     summary: "Share of its busiest second in which the busiest machine was working.",
     unit: "share",
     figure: cpuUtilisation,
+    isOfRun: true,
     needs: ["cpu"],
   },
   ...TOLERANCES,

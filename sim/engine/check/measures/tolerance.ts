@@ -10,6 +10,7 @@ export const TOLERANCES: readonly Measure[] = (["node", "zone"] as const).flatMa
     unit: "failures",
     better: "more",
     figure: (outcome) => tolerance(kind, domain, outcome),
+    isOfRun: true,
   })),
 );
 

@@ -100,7 +100,7 @@ describe("a run's metrics", () => {
     ]);
     expect(measured("write-p50", others)).toBe(7);
     expect(measured("write-availability", others)).toBe(1 / 2);
-    const ofWrites = measures.filter(({ name }) => name.startsWith("write-"));
+    const ofWrites = measures.filter(({ name, unit }) => name.startsWith("write-") && unit !== "failures");
     expect(ofWrites.filter(({ summary }) => !summary.includes("operations other than reads"))).toEqual([]);
   });
 
