@@ -8,7 +8,7 @@ import type { Draw } from "../../kernel/draw.ts";
 import type { Fault } from "../../world/faults/index.ts";
 import { drawOrder, isTerm, LINGER_MS, type TermFault, type TermSpec } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
-import { type TermCall, drawPatterns, type KeyRotation, type TermSession } from "./term-patterns.ts";
+import { drawPatterns, failover, type KeyRotation, type TermSession } from "./term-patterns.ts";
 import { caseName, type SimpleCase } from "../../world/faults/simple-case.ts";
 
 /**
@@ -62,7 +62,7 @@ export function drawTerms(
       { at, key, afterMs: waiting === undefined ? afterMs : 0 },
     ]);
     const sessions: readonly TermSession[] = patterns[index]?.sessions ?? [
-      ["elected", ...keys.latest(Infinity).map((each): TermCall => ({ at: "leader", key: each }))],
+      ["elected", ...keys.latest(Infinity).map((each) => ({ at: "leader", key: each }) as const)],
     ];
     return [...probes, ...sessions].flatMap((session, place) =>
       operationsOf(id, `${id}c${place + 1}`, session),
@@ -134,17 +134,7 @@ function createKeys(all: readonly string[]): KeyRotation {
   };
 }
 
-function readBackTerm({ kind, startMs, endMs, id, key, order, waitMs }: TermFault, draw: Draw): TermFault {
-  return {
-    kind,
-    startMs,
-    endMs,
-    id,
-    key,
-    order: drawOrder(order, draw),
-    cut: "leader",
-    heals: true,
-    waitMs,
-    lingerMs: LINGER_MS,
-  };
+function readBackTerm(last: TermFault, draw: Draw): TermFault {
+  const order = drawOrder(last.order, draw);
+  return { ...failover(last), order, cut: "leader", heals: true, lingerMs: LINGER_MS };
 }

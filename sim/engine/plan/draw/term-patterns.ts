@@ -7,7 +7,7 @@ import type { Turn } from "../../contract/workload.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { type During, LINGER_MS, type SequenceName, type TermFault } from "../../world/faults/term.ts";
 
-export interface TermCall {
+interface TermCall {
   readonly at: During["at"];
   readonly key: string;
   /** True if the operation is drawn from the scenario's mix. Otherwise the call is a read. */
@@ -30,7 +30,7 @@ interface Pattern {
    * The roles of the machines to which clients send requests from the start of the term until a leader is elected. Default: only
    * the `peer` role, after a random delay.
    */
-  readonly waiting?: readonly During["at"][];
+  readonly waiting?: readonly During["at"][] | undefined;
 }
 
 type DrawPattern = (drawn: TermFault, keys: KeyRotation, draw: Draw) => Pattern;
@@ -45,18 +45,18 @@ const reads = (stage: During["stage"], at: During["at"], keys: readonly string[]
   keys.map((key) => [stage, { at, key }]);
 
 /** Returns a leader-term fault that isolates the current leader, and lasts until the operations sent to the new leader have ended. */
-function failover({ kind, startMs, endMs, id, key, order, waitMs, cut }: TermFault): TermFault {
-  return {
-    kind,
-    startMs,
-    endMs,
-    id,
-    key,
-    order,
-    waitMs,
-    cut: cut === "leader" ? cut : "minority",
-    lingerMs: 0,
-  };
+export function failover({ kind, startMs, endMs, id, key, order, waitMs, cut: drawn }: TermFault): TermFault {
+  const cut = drawn === "leader" ? drawn : "minority";
+  return { kind, startMs, endMs, id, key, order, waitMs, cut, lingerMs: 0 };
+}
+
+/** A pattern in which the leader gets one write. The given fields replace those of a failover. */
+function leaderWrites(fields: Partial<TermFault>, waiting?: Pattern["waiting"]): DrawPattern {
+  return (drawn, keys) => ({
+    fault: { ...failover(drawn), ...fields },
+    sessions: [["elected", write("leader", keys)]],
+    waiting,
+  });
 }
 
 /**
@@ -161,23 +161,13 @@ const competing: DrawPattern = (drawn, keys, draw) => {
 };
 
 /** The new leader completes a write, and then stays idle for a while. */
-const calm: DrawPattern = (drawn, keys) => ({
-  fault: { ...failover(drawn), heals: true, lingerMs: LINGER_MS },
-  sessions: [["elected", write("leader", keys)]],
-});
+const calm = leaderWrites({ heals: true, lingerMs: LINGER_MS });
 
 /** Like `calm`, without idle time. A protocol may behave differently when elections follow each other closely. */
-const hurried: DrawPattern = (drawn, keys) => ({
-  fault: { ...failover(drawn), heals: true, lingerMs: LINGER_MS / 10 },
-  sessions: [["elected", write("leader", keys)]],
-  waiting: ["peer"],
-});
+const hurried = leaderWrites({ heals: true, lingerMs: LINGER_MS / 10 }, ["peer"]);
 
 /** The new leader completes a write while the deposed leader is still cut off. */
-const replacing: DrawPattern = (drawn, keys) => ({
-  fault: { ...failover(drawn), lingerMs: LINGER_MS },
-  sessions: [["elected", write("leader", keys)]],
-});
+const replacing = leaderWrites({ lingerMs: LINGER_MS });
 
 /** The deposed leader is reconnected, and gets operations before it has learned of a later term. */
 const returning: DrawPattern = (drawn, keys) => ({
@@ -186,10 +176,7 @@ const returning: DrawPattern = (drawn, keys) => ({
 });
 
 /** The first messages of the new leader are lost. */
-const unheard: DrawPattern = (drawn, keys) => ({
-  fault: { ...failover(drawn), messages: 0 },
-  sessions: [["elected", write("leader", keys)]],
-});
+const unheard = leaderWrites({ messages: 0 });
 
 /**
  * The leader stays in place and gets a write. The fault ends that leader's term after only a few of the write's messages have
@@ -237,11 +224,7 @@ const campaigning: DrawPattern = (drawn) => ({
 });
 
 /** An established leader commits a write with a bare majority. Older messages then have time to arrive, and may undo it. */
-const barelyCommitted: DrawPattern = (drawn, keys) => ({
-  fault: { ...failover(drawn), cut: "followers", lingerMs: LINGER_MS / 2 },
-  sessions: [["elected", write("leader", keys)]],
-  waiting: ["leader"],
-});
+const barelyCommitted = leaderWrites({ cut: "followers", lingerMs: LINGER_MS / 2 }, ["leader"]);
 
 /** An election is interrupted while a voter is saving its vote. */
 const voting: DrawPattern = (drawn, keys, draw) => {
@@ -250,11 +233,7 @@ const voting: DrawPattern = (drawn, keys, draw) => {
 };
 
 /** The messages of a minority of followers are held during several election timeouts, and then arrive in a later term. */
-const postponed: DrawPattern = (drawn, keys) => ({
-  fault: { ...failover(drawn), cut: "followers", delays: true, lingerMs: 5 * LINGER_MS },
-  sessions: [["elected", write("leader", keys)]],
-  waiting: ["leader"],
-});
+const postponed = leaderWrites({ cut: "followers", delays: true, lingerMs: 5 * LINGER_MS }, ["leader"]);
 
 /** The deposed leader accepts many writes, and their clients give up. Its log will become shorter than it once was. */
 const abandoned: DrawPattern = (drawn, keys) => ({
