@@ -63,8 +63,8 @@ export async function runScenarios(
 
   const ran = await searchInStages(prepared, budget, (stage, begun) => {
     prepared = stage;
-    printSeeds(context, flags, prepared.jobs, slice);
     const ofShard = jobsOfShard(prepared.jobs, flags, slice, hasSeeds);
+    printSeeds(context, flags, slice === null ? prepared.jobs : ofShard, slice);
     return printedCampaign(context, flags, {
       jobs: ofShard,
       slice: ofShard.length === 0 ? null : (slice ?? flags.seeds),
@@ -222,14 +222,19 @@ function printSeeds(
       "each shard draws different seeds with random:N, so `merge` cannot join them; TEXT:N draws the same everywhere",
     ]);
   }
-  if (jobs.some(({ trials }) => trials === undefined))
-    printLines(stdout, [pageFor(stdout, env).style.faint(seedsText(flags, slice))]);
+  const texts = jobs.flatMap(({ trials, caseCount, seeds, scenario: { name } }) => {
+    if (caseCount !== undefined && seeds !== undefined) return `${textOf(seeds)} of ${visible(name)}`;
+    return trials === undefined ? seedsText(flags, slice) : [];
+  });
+  if (texts.length > 0)
+    printLines(stdout, [pageFor(stdout, env).style.faint([...new Set(texts)].join("; "))]);
 }
+
+const textOf = ({ first, last }: SeedRange): string =>
+  first === last ? `seed ${first}` : `seeds ${first}..${last}`;
 
 function seedsText({ shard, seeds, fillsBudget }: RunFlags, slice: SeedRange | null): string {
   if (fillsBudget === true) return `seeds from ${seeds.first}, until the time is up`;
-  const textOf = ({ first, last }: SeedRange): string =>
-    first === last ? `seed ${first}` : `seeds ${first}..${last}`;
   if (shard === undefined) return textOf(seeds);
   return `shard ${shard.index}/${shard.count} of ${textOf(seeds)}: ${slice === null ? "no seed" : textOf(slice)}`;
 }
