@@ -33,8 +33,8 @@ export interface JobDemand {
    * still tests the rest of the system.
    */
   readonly needsPolicy?: boolean | undefined;
-  /** Whether the job should run before all others, given its seeds so far and the time per seed. Default: never. */
-  readonly goesFirst?: ((takenCount: number, msPerSeed: number) => boolean) | undefined;
+  /** Whether the job should run before all others, given its seeds so far, the time per seed, and all jobs' time. Default: never. */
+  readonly goesFirst?: ((takenCount: number, msPerSeed: number, totalMs: number) => boolean) | undefined;
 }
 
 /** Hands out the next seeds of a job, at most `count`. Null if it has no more. */
@@ -115,6 +115,7 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   /** The jobs that may have seeds left. */
   let waiting = shares;
   let meanNewPerSecond = 0;
+  let totalMs = 0;
   /** The moving average of the time that jobs' first batches took. */
   let firstRunMs: number | null = null;
   /**
@@ -150,7 +151,7 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
         const candidates = useful.length > 0 ? useful : waiting;
         const dues = candidates.map(dueOf);
         const behind = candidates[dues.indexOf(Math.min(...dues))] as JobShare;
-        const share = waiting.find(isUrgent) ?? behind;
+        const share = waiting.find((each) => isUrgent(each, totalMs)) ?? behind;
         const jobIndex = shares.indexOf(share);
         const seeds = take(sizeOf(share), jobIndex);
         if (seeds !== null) {
@@ -190,20 +191,22 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
         firstRuns.totalMs += ms;
       }
       share.spentMs += ms;
+      totalMs += ms;
       share.msPerSeed = average(share.msPerSeed, ms / tally.seedCount);
     },
   };
 }
 
-/** Lets a job run its list of simple cases before any random search. Afterwards its weight applies. */
+/** Lets a job run the likeliest 35 of its simple cases first, and the rest in a quarter of the time. Afterwards its weight applies. */
 export function casesFirst({ caseCount }: Job): JobDemand["goesFirst"] {
-  return caseCount === undefined ? undefined : (takenCount) => takenCount < caseCount;
+  if (caseCount === undefined) return undefined;
+  return (count, msPerSeed, totalMs) => count < caseCount && (count < 35 || count * msPerSeed < totalMs / 4);
 }
 
 /** Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure its time per seed. */
-function isUrgent({ goesFirst, takenCount, msPerSeed }: JobShare): boolean {
+function isUrgent({ goesFirst, takenCount, msPerSeed }: JobShare, totalMs: number): boolean {
   if (goesFirst === undefined) return false;
-  return msPerSeed === null ? takenCount === 0 : goesFirst(takenCount, msPerSeed);
+  return msPerSeed === null ? takenCount === 0 : goesFirst(takenCount, msPerSeed, totalMs);
 }
 
 function sizeOf({ spentMs, msPerSeed }: JobShare): number {

@@ -31,7 +31,7 @@ export interface Job extends ScenarioOverrides {
    * wait between two average runs of a job with weight 1.
    */
   readonly firstTurn?: number | undefined;
-  /** How many seeds it takes to run the scenario's list of simple cases. These seeds run before the random search. */
+  /** How many seeds it takes to run the scenario's list of simple cases. These seeds have priority over the random search. */
   readonly caseCount?: number | undefined;
   /** Whether the job's results include coverage of the user's code. */
   readonly reportsCode?: boolean | undefined;

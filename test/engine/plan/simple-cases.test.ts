@@ -1,6 +1,7 @@
 import { expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { caseTexts, listedCases } from "../../../sim/campaign/report/campaign/simple-cases.ts";
+import type { Batch } from "../../../sim/campaign/search/batches.ts";
 import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
 import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
@@ -17,13 +18,14 @@ function casesOf(declared: Partial<SubjectGuarantees>) {
   return listCases(scenario, { policies: [{ name: "p", summary: "", promises: [], ...declared }] }, "p");
 }
 
-// Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost messages.
+// Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost messages,
+// plus the 3 cases under load.
 test.each<[Partial<SubjectGuarantees>, number]>([
-  [{}, 3 * 11 * 3 + 2 * 7],
-  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7],
-  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6],
-  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6],
-  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4],
+  [{}, 3 * 11 * 3 + 2 * 7 + 3],
+  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7 + 3],
+  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6 + 3],
+  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6 + 3],
+  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4 + 3],
 ])("a policy that declares %j is tested with %i distinct systematic fault cases", (declared, count) => {
   const names = casesOf(declared).map(caseName);
   expect([names.length, new Set(names).size]).toEqual([count, count]);
@@ -40,10 +42,10 @@ test("seed N runs the N-th systematic fault case, wrapping around after the last
       .faults.filter(isTerm)
       .map((term) => term.case);
   expect(cases[0]).toEqual({ role: "leader", fault: "isolated", moment: "acknowledged" });
-  expect([1, 7, 113, 114].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[112]], [cases[0]]]);
+  expect([1, 7, 116, 117].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[115]], [cases[0]]]);
 });
 
-test("under a time budget, every systematic fault case runs before a scenario with a far higher weight", () => {
+test("under a time budget, a short list of cases runs before a scenario with a far higher weight", () => {
   const jobs = [
     { scenario, policy: "abd", weight: 1000 },
     { scenario, policy: "abd", weight: 1, caseCount: 5 },
@@ -55,6 +57,25 @@ test("under a time budget, every systematic fault case runs before a scenario wi
     return jobIndex;
   });
   expect(order).toEqual([1, 1, 1, 1, 1, 0]);
+});
+
+test("under a time budget, the cases after the first 35 get a quarter of the time until all have run", () => {
+  const jobs = [
+    { scenario, policy: "abd", weight: 1e6 },
+    { scenario, policy: "abd", weight: 1, caseCount: 100 },
+  ];
+  const schedule = shareBudget(jobs, { first: 1, last: 10_000 }, () => 60_000);
+  const order: number[] = [];
+  while (order.length < 1000) {
+    const { jobIndex, seeds } = schedule.next().value as Batch;
+    const seedCount = seeds.last - seeds.first + 1;
+    schedule.add(jobIndex, { tally: { ...emptyTally, seedCount }, busyMs: 50 * seedCount } as never);
+    order.push(...Array<number>(seedCount).fill(jobIndex));
+  }
+  const casesAmongFirst = (count: number) => order.slice(0, count).filter((index) => index === 1).length;
+  expect(casesAmongFirst(35)).toBe(35);
+  expect(casesAmongFirst(130)).toBeLessThan(50);
+  expect(casesAmongFirst(450)).toBeGreaterThanOrEqual(100);
 });
 
 test("the report says how many systematic fault cases ran, and names those that did not", () => {
@@ -76,7 +97,7 @@ test("the report says how many systematic fault cases ran, and names those that 
     },
   ]);
   expect(caseTexts([row], false)).toEqual([
-    "Simple cases under abd: 1 of 6 ran.",
+    "Simple cases under abd: 1 of 6 ran. They include no disk errors, expiring values or repeated crashes.",
     "Not run under abd: c; d; e; and 1 more (see --full).",
     "Not set up under abd: b.",
   ]);

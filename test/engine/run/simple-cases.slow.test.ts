@@ -32,6 +32,7 @@ const runCase = (system: System, policy: string, name: string) =>
 
 test.each([
   ["wall-clock-lease", "a follower has its clock set back while idle", "linearizable"],
+  ["lease-counts-ticks", "a follower is paused while idle", "linearizable"],
   ["serves-uncommitted", "a follower is cut off just after an acknowledgement", "linearizable"],
   ["removal-not-repeated", "a follower is cut off and messages are lost", "operations-end"],
 ])(
@@ -46,6 +47,27 @@ test.each([
     expect(correct.behaviour.features).toContain(`case/${name}`);
   },
 );
+
+// These bugs need a failover or a handover, which the policy above does not have.
+const rangeLeases = (await import(pathToFileURL("test/bench/protocols/lease.mjs").href)) as {
+  createPolicy: typeof createPolicy;
+};
+
+test.each([
+  ["wall-clock-lease", "the leader has its clock set back while idle"],
+  ["lease-counts-ticks", "the leader is paused while idle"],
+  ["no-drift-margin", "the leader has a slow clock while idle"],
+  ["resumes-after-transfer", "the leader is cut off while it lags behind a busy follower"],
+  ["write-outlives-lease", "the leader is cut off as a leader's old messages arrive"],
+  ["takeover-ignores-extension", "the leader is cut off as a follower's old messages arrive"],
+])("range leases with the bug %s serve a stale read when %s, and correct ones do not", async (bug, name) => {
+  async function violatedWith(planted?: string) {
+    const system = cacheSystem.withPolicy?.(FILE, { policy: rangeLeases.createPolicy(planted) }) as System;
+    return (await runCase(system, FILE, name)).violations.map((each) => each.invariant);
+  }
+  expect(await violatedWith(bug)).toContain("linearizable");
+  expect(await violatedWith()).toEqual([]);
+});
 
 test("a fault case with message loss drops only the kinds of messages that its fault provokes", async () => {
   const { behaviour, record } = await runCase(

@@ -1,7 +1,7 @@
 /** Lists the simple cases of a policy or variant: each role, with each fault that it claims to survive, at each moment. */
 import { subjectBaseName } from "../../contract/subject-text.ts";
 import type { System } from "../../contract/system.ts";
-import { type SimpleCase, simpleCaseSchema } from "../../world/faults/simple-case.ts";
+import { PLAIN_MOMENTS, type SimpleCase, simpleCaseSchema } from "../../world/faults/simple-case.ts";
 import { asksForCases } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 
@@ -31,20 +31,22 @@ export function listCases(
   const roles = shape.role.options.filter((role) => mayCrash || role !== "restarted");
   const cases = shape.fault.options.filter(isAllowed).flatMap((fault) =>
     roles.flatMap((role): SimpleCase[] => [
-      ...shape.moment.options.map((moment) => ({ role, fault, moment })),
+      ...PLAIN_MOMENTS.map((moment) => ({ role, fault, moment })),
       // A clock fault comes with a partition, and causes the same messages as that partition alone.
       ...(role === "restarted" || fault.startsWith("clock")
         ? []
         : [{ role, fault, moment: "idle", loses: true } as const]),
     ]),
   );
+  for (const moment of shape.moment.options.filter((each) => !PLAIN_MOMENTS.includes(each)))
+    cases.push({ role: "leader", fault: "isolated", moment });
   return cases.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Another moment for the same role and fault seldom finds another bug, so the moment weighs most. */
 function rankOf({ role, fault, moment, loses }: SimpleCase): number {
   // A write revokes leases, so a wrong clock does the most harm while the cluster is idle.
-  const moments = fault.startsWith("clock") ? shape.moment.options.toReversed() : shape.moment.options;
+  const moments = fault.startsWith("clock") ? PLAIN_MOMENTS.toReversed() : shape.moment.options;
   const momentRank = loses === true ? 0 : moments.indexOf(moment);
   return shape.fault.options.indexOf(fault) + 3 * shape.role.options.indexOf(role) + 5 * momentRank;
 }

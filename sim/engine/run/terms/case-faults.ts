@@ -3,13 +3,16 @@ import type { Fault } from "../../world/faults/index.ts";
 import type { SimpleCase } from "../../world/faults/simple-case.ts";
 import type { Simulation } from "../simulation.ts";
 
-/** The drift of a clock, unless the system declares its own limit. It is the largest drift in the scenario `drifting-clocks`. */
-const DRIFT_PPM = 20_000;
+/** The drift of a clock, unless the system declares its own limit. A lease that keeps a tenth of its time as a margin survives it. */
+const DRIFT_PPM = 50_000;
+/** How late messages arrive. A leader should stay in office despite its lag, and a follower should time out. */
+const LAG_MS = { leader: 100, follower: 1000 };
 
 /**
  * A wrong clock does harm when a lease must expire, so each clock fault comes with a partition. A machine whose clock is behind is
  * cut off, because it may rely on a lease for too long. If a clock is ahead, the leader is cut off, because the others may replace
- * it too early. That takes a majority, so the clocks of all followers are then ahead.
+ * it too early. That takes a majority, so the clocks of all followers are then ahead. While some clocks drift, the rest drift in the
+ * opposite direction. A pause stops timers, so a machine that is paused while idle is cut off too, and wakes up without any news.
  *
  * The clock errors stay within what the plan and the policy declare, so no guarantee is waived.
  *
@@ -17,7 +20,7 @@ const DRIFT_PPM = 20_000;
  */
 export function faultsOfCase(
   { plan, system, kernel }: Simulation,
-  { role, fault }: SimpleCase,
+  { role, fault, moment, loses }: SimpleCase,
   members: readonly string[],
   { leader, target: machine }: Readonly<Record<"leader" | "target", string>>,
 ): { faults: Fault[]; outsider: string } {
@@ -30,18 +33,30 @@ export function faultsOfCase(
   if (fault === "mute") return { outsider, faults: [{ ...cut, shape: "one-way" }] };
   if (fault === "deaf")
     return { outsider, faults: [{ ...cut, shape: "one-way", left: others, right: [machine] }] };
-  if (fault === "pause") return { outsider, faults: [{ kind: "pause", ...window, machine }] };
+  const pause: Fault = { kind: "pause", ...window, machine };
+  if (fault === "pause") return { outsider, faults: moment === "idle" && !loses ? [cut, pause] : [pause] };
   if (fault === "crash" || fault === "restart" || fault === "disk-loss")
     return { outsider, faults: [{ kind: "crash", ...window, machine, keepsDisk: fault !== "disk-loss" }] };
 
   const sign = isAhead ? 1 : -1;
-  const { driftPpm = Infinity } = system.clockBoundsOf?.(plan) ?? {};
-  const ppm = sign * Math.min(system.machines?.clockDriftPpm ?? DRIFT_PPM, driftPpm);
+  const ppm = sign * (system.machines?.clockDriftPpm ?? system.clockBoundsOf?.(plan)?.driftPpm ?? DRIFT_PPM);
   const step = { kind: "clock-jump", jumpMs: sign * (plan.clockSkewMs ?? 0), isCorrected: true } as const;
-  const error =
-    fault === "clock-back" || fault === "clock-forward" ? step : ({ kind: "clock-drift", ppm } as const);
   const clocks = isAhead && role === "follower" ? others : [machine];
-  return { outsider, faults: [cut, ...clocks.map((each) => ({ ...error, ...window, machine: each }))] };
+  const errors = members.flatMap((each): Fault[] => {
+    if (fault === "clock-slow" || fault === "clock-fast")
+      return [{ kind: "clock-drift", ...window, machine: each, ppm: clocks.includes(each) ? ppm : -ppm }];
+    return clocks.includes(each) ? [{ ...step, ...window, machine: each }] : [];
+  });
+  return { outsider, faults: [cut, ...errors] };
+}
+
+/** Delays the messages to a machine, and holds those from it unless it is to hand over. Its view of who leads becomes outdated. */
+export function delaysOf({ plan, kernel }: Simulation, { moment }: SimpleCase, to: string): Fault[] {
+  const window = { startMs: kernel.nowUs / 1000, endMs: plan.phases.healMs };
+  const addedMs = moment === "late-follower" ? LAG_MS.follower : LAG_MS.leader;
+  const senders = plan.cluster.machines.filter((each) => each !== to);
+  const lags = senders.map((from): Fault => ({ kind: "slow-link", ...window, from, to, factor: 1, addedMs }));
+  return moment === "handover" ? lags : [{ kind: "clog", ...window, from: to }, ...lags];
 }
 
 /** Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of any other kind on each link. */

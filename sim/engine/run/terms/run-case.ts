@@ -5,13 +5,13 @@ import type { PlanOperation } from "../../contract/plan.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { createDraw } from "../../kernel/draw.ts";
 import type { Fault } from "../../world/faults/index.ts";
-import { caseName, type SimpleCase } from "../../world/faults/simple-case.ts";
+import { caseName, PLAIN_MOMENTS, type SimpleCase } from "../../world/faults/simple-case.ts";
 import type { TermFault } from "../../world/faults/term.ts";
 import { spareCountOf } from "../kept-fault.ts";
 import { primariesOf } from "../progress-clients.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
-import { faultsOfCase, loseUnusualMessages } from "./case-faults.ts";
+import { delaysOf, faultsOfCase, loseUnusualMessages } from "./case-faults.ts";
 import type { Leaders } from "./leaders.ts";
 import { TermStage, TURNAROUND_MS } from "./stage.ts";
 
@@ -81,11 +81,14 @@ export class CaseRun {
     if (!(yield* this.warmUp(listed))) return;
     if (listed.loses === true) loseUnusualMessages(simulation, term);
     yield this.atEach(members, "read");
-    const leader = this.findLeader() ?? members[0] ?? "";
+    const first = this.findLeader() ?? members[0] ?? "";
+    const isPlain = PLAIN_MOMENTS.includes(listed.moment);
+    const leader = isPlain ? first : yield* this.shiftLoad(listed, first);
     const target = listed.role === "leader" ? leader : (members.find((each) => each !== leader) as string);
-    const isOnTime = yield* this.reachMoment(listed, leader, target);
+    const isOnTime = !isPlain || (yield* this.reachMoment(listed, leader, target));
     const canLose = listed.loses !== true || system.createMessageNamer !== undefined;
-    const hasRole = (this.findLeader() ?? (listed.role === "leader" ? null : leader)) === leader;
+    const latest = this.findLeader();
+    const hasRole = latest === undefined ? listed.role !== "leader" : !isPlain || latest === leader;
     if (isOnTime && canLose && hasRole && nodes.has(target))
       observed.behaviour.happened(`case/${caseName(listed)}`);
 
@@ -98,11 +101,10 @@ export class CaseRun {
     try {
       this.inject(faults);
       if (listed.fault === "restart") yield* this.liftSoon();
-      if (listed.moment !== "writing") this.call("write", leader);
       // A restarted machine without a disk may still be recovering, so the policy has to do without it too.
       const isRecovering = listed.role === "restarted" && !simulation.budget.isDurable;
       this.isDemanding = this.toleratesLossOf(new Set([outsider, isRecovering ? target : outsider]));
-      yield* this.probe(listed, outsider);
+      yield* this.probe(listed, leader, outsider);
       this.lift();
       this.isDemanding = true;
       yield this.atEach(members, "read");
@@ -125,6 +127,25 @@ export class CaseRun {
     const isStarting = (machine: string): boolean => nodes.get(machine)?.hasRecovered?.() === false;
     yield* this.waitWhile(() => kernel.inspect(() => this.members.some(isStarting)));
     return true;
+  }
+
+  /** Gives two followers in turn all the load, because leadership may follow the load. @returns the leader to cut off */
+  private *shiftLoad(listed: SimpleCase, first: string): Steps<string> {
+    const { simulation, members, stage } = this;
+    const followers = members.filter((each) => each !== first);
+    yield* this.readUntilNewLeader(followers[0] as string);
+    const leader = this.findLeader() ?? first;
+    const follower = followers.findLast((each) => each !== leader) ?? first;
+    this.inject(delaysOf(simulation, listed, listed.moment === "late-follower" ? follower : leader));
+    // The write is sent late, so that its client is still waiting after the failover.
+    if (listed.moment === "late-leader")
+      stage.after(simulation.plan.deadlineMs / 2, () => this.call("write", leader));
+    yield* this.readUntilNewLeader(follower);
+    // A lagging follower catches up while its own messages are still held.
+    this.lift(1);
+    if (listed.moment === "late-follower") yield this.sleep(LASTING_MS);
+    this.lift();
+    return listed.moment === "handover" ? leader : (this.findLeader() ?? leader);
   }
 
   /** @returns whether the moment came. A write that ends before any message has arrived was never under way */
@@ -156,20 +177,28 @@ export class CaseRun {
   }
 
   /** Reads from every node while a write is blocked, and then uses the machines that the fault has spared. */
-  private *probe({ moment, loses }: SimpleCase, outsider: string): Steps {
+  private *probe({ moment, loses }: SimpleCase, leader: string, outsider: string): Steps {
     const { simulation, members } = this;
     const quorum = members.filter((machine) => machine !== outsider);
     const kept = this.isDemanding ? this.active[0] : undefined;
     simulation.observed.caseQuorum = { quorum: kept ? quorum : members, kept: kept ?? null };
+    const writesFirst = moment !== "acknowledged" && moment !== "writing";
+    // Reads may wait for a blocked write at the same node, which would hide an expired lease. So these cases spare the outsider.
+    const writer = writesFirst && !loses && leader === outsider ? (quorum[0] as string) : leader;
+    if (moment !== "writing") this.call("write", writer);
     yield this.sleep(FIRST_PROBE_MS);
     for (const machine of members) this.call("read", machine);
     yield this.sleep(BRIEF_MS);
+    // Drift makes two leases overlap only briefly, so do not wait for the policy's own retries to find a new leader.
+    if (writer !== leader && this.active[1]?.kind === "clock-drift") yield* this.readUntilNewLeader(writer);
+    if (!PLAIN_MOMENTS.includes(moment)) yield* this.readUntilNewLeader(outsider);
     // Read first, because the next write would hide a lost one, or one that a node has served too early. After an idle moment, write
     // at once instead, so that the write is acknowledged as early as possible, perhaps while an old lease still runs.
-    const rounds = moment !== "idle" ? ["read", "write"] : ["write", ...(loses === true ? ["wait"] : [])];
+    const rounds = writesFirst ? ["write", ...(loses === true ? ["wait"] : [])] : ["read", "write"];
     for (const round of rounds) {
       if (round === "wait") yield this.sleep(LASTING_MS);
       if (round !== "read") yield this.atEach(quorum.slice(0, 1), "write");
+      if (this.active[1]?.kind === "pause") this.lift(1);
       this.call("read", outsider);
       yield this.atEach(quorum, "read");
     }
@@ -196,8 +225,8 @@ export class CaseRun {
     for (const fault of faults) switchFault(this.simulation, fault, "start");
   }
 
-  private lift(): void {
-    for (const fault of this.active.splice(0)) {
+  private lift(keptCount = 0): void {
+    for (const fault of this.active.splice(keptCount)) {
       fault.endMs = this.nowMs;
       switchFault(this.simulation, fault, "stop");
     }
@@ -215,6 +244,16 @@ export class CaseRun {
   private *waitWhile(holds: () => boolean): Steps {
     const untilMs = this.nowMs + this.term.waitMs;
     while (holds() && this.nowMs < untilMs) yield this.sleep(BRIEF_MS);
+  }
+
+  /** Sends a machine frequent reads, without waiting for their responses, for `LASTING_MS` at most. */
+  private *readUntilNewLeader(machine: string): Steps {
+    const leader = this.findLeader();
+    if (leader === undefined) return;
+    for (let ms = 0; ms < LASTING_MS && this.findLeader() === leader; ms += BRIEF_MS) {
+      this.call("read", machine);
+      yield this.sleep(BRIEF_MS);
+    }
   }
 
   private atEach(machines: readonly string[], access: Access): Wait {

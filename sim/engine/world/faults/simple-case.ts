@@ -7,6 +7,9 @@ const MOMENTS = {
   acknowledged: "just after an acknowledgement",
   writing: "during a write",
   idle: "while idle",
+  handover: "while it lags behind a busy follower",
+  "late-leader": "as a leader's old messages arrive",
+  "late-follower": "as a follower's old messages arrive",
 };
 const FAULTS = {
   isolated: "is cut off",
@@ -34,6 +37,9 @@ export const simpleCaseSchema = z.strictObject({
 });
 
 export type SimpleCase = z.infer<typeof simpleCaseSchema>;
+
+/** Before every other moment, the followers get all the load and some messages are delayed. */
+export const PLAIN_MOMENTS: readonly SimpleCase["moment"][] = ["acknowledged", "writing", "idle"];
 
 export function caseName({ role, fault, moment, loses }: SimpleCase): string {
   const when = loses === true ? "and messages are lost" : MOMENTS[moment];
