@@ -91,27 +91,30 @@ const NOVELTY_MAX = 10;
 /** A job is postponed only after this many runs that tested nothing, because one run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
 
+function initialShare(demand: JobDemand, index: number): JobShare {
+  const { weight, behaviour = noBehaviour, goesFirst, needsPolicy, firstTurn } = demand;
+  return {
+    firstTurn,
+    needsPolicy,
+    wastedCount: 0,
+    weight,
+    clock: ((index * GOLDEN_RATIO) % 1) / weight,
+    goesFirst,
+    takenCount: 0,
+    openCount: 0,
+    spentMs: 0,
+    behaviour,
+    newPerSecond: null,
+    msPerSeed: null,
+  };
+}
+
 /**
  * @param isEndless true if there is no time limit. A low-weight job may then be delayed until it has earned enough time for a
  * whole run.
  */
 export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, isEndless = false): Schedule {
-  const shares = claims.map(
-    ({ weight, behaviour = noBehaviour, goesFirst, needsPolicy, firstTurn }, index): JobShare => ({
-      firstTurn,
-      needsPolicy,
-      wastedCount: 0,
-      weight,
-      clock: ((index * GOLDEN_RATIO) % 1) / weight,
-      goesFirst,
-      takenCount: 0,
-      openCount: 0,
-      spentMs: 0,
-      behaviour,
-      newPerSecond: null,
-      msPerSeed: null,
-    }),
-  );
+  const shares = claims.map(initialShare);
   /** The jobs that may have seeds left. */
   let waiting = shares;
   let meanNewPerSecond = 0;
