@@ -1,7 +1,7 @@
 /** Saves the plans of findings, along with their HTML pages and shrunk plans. All commands that search for failures use this. */
 import { join } from "node:path";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
-import { renderFailures } from "../../campaign/report/campaign/findings.ts";
+import { renderFailures } from "../../campaign/report/campaign/failures.ts";
 import {
   commandLine,
   releaseFlags,
