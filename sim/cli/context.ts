@@ -31,6 +31,12 @@ export function pageFor(stream: Stream, env: NodeJS.ProcessEnv): Page {
   return { width: Math.max(WIDTH_MIN, width), style: createStyle(hasColours(stream, env)) };
 }
 
+/** The output settings of a command that answers on one screen unless `--full` is given. */
+export function screenFor({ stdout, env }: CliProcess, { full }: { readonly full: boolean }): Page {
+  const page = pageFor(stdout, env);
+  return full ? page : { ...page, isBrief: true };
+}
+
 /** Whether to use colours. FORCE_COLOR and NO_COLOR override terminal detection (https://force-color.org, https://no-color.org). */
 export function hasColours(stream: Stream, env: NodeJS.ProcessEnv): boolean {
   const force = env["FORCE_COLOR"];

@@ -14,7 +14,7 @@ import type { FailureExplanation, FailureSteps } from "../../campaign/explain/ex
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { explainWatched } from "../../campaign/search/watched-trials.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
+import { type CliContext, printLines, screenFor, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
@@ -36,7 +36,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const { system } = optionsFor(registry, plan);
   const reporter = await reporterFor<CallReporter>(system);
   const describe = describerOf(system);
-  const page = pageFor(stdout, process.env);
+  const page = screenFor(process, flags);
   const withoutSecrets = <Steps extends FailureSteps>(steps: Steps): Steps =>
     steps.callStory === undefined
       ? steps

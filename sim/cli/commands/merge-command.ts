@@ -14,7 +14,7 @@ import {
   type Shards,
   shardsOf,
 } from "../../campaign/search/document/shards.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
+import { type CliContext, printLines, screenFor, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import type { MergeFlags } from "../routes/merge.ts";
 import { asUsageError, UsageError } from "../usage-error.ts";
@@ -25,10 +25,10 @@ const BASE_BUDGET_MS = 60_000;
 
 /** Merges the reports of the shards. The exit code is that of the whole campaign. */
 async function merge(context: CliContext, flags: MergeFlags, ...files: string[]): Promise<ExitCode> {
-  const { stdout, env } = context.process;
+  const { stdout } = context.process;
   const { shards, remarks } = readShards(files);
   const { document, comparison } = await compare(mergeDocuments(shards), flags, context.process);
-  const page = pageFor(stdout, env);
+  const page = screenFor(context.process, flags);
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
   const details = await detailsOf(document);
   printLines(stdout, renderCampaign({ document, comparison, isFull: flags.full }, page, details));

@@ -45,7 +45,7 @@ import { requireEnd } from "../../campaign/search/require-end.ts";
 import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
 import { type LoadedTrace, looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
-import { type CliContext, pageFor, printLines, printText } from "../context.ts";
+import { type CliContext, printLines, printText, screenFor } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { knownNames } from "../known.ts";
@@ -227,7 +227,7 @@ class ReplayOutput {
   private readonly source: string;
 
   constructor(process: CliContext["process"], flags: ReplayFlags, source: string) {
-    this.page = pageFor(process.stdout, process.env);
+    this.page = screenFor(process, flags);
     this.process = process;
     this.flags = flags;
     this.source = source;

@@ -16,7 +16,7 @@ import {
   documentFindings,
   documentOf,
 } from "../../campaign/search/document/document.ts";
-import { type CliContext, pageFor, printLines, silencing } from "../context.ts";
+import { type CliContext, pageFor, printLines, screenFor, silencing } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { UsageError } from "../usage-error.ts";
@@ -52,7 +52,7 @@ export async function runScenarios(
   prepareFolders(flags);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
-  const page = pageFor(stdout, process.env);
+  const page = screenFor(process, flags);
   const isExpected = expectedViolations(registry, flags.strict);
   const regressions = await regressionsFor(prepared.outline ?? prepared.jobs, flags, words, process.cwd());
   const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<FinishedCampaign, "exitCode">) => {

@@ -24,7 +24,7 @@ import type { Verification } from "../../engine/regressions/verification.ts";
 import { WorkerStartError } from "../../engine/threads/worker-start-error.ts";
 import { RunawayError } from "../../engine/kernel/kernel.ts";
 import { errorFailure, isSameFailure, isStuck, withFailure } from "../../engine/shrink/failure.ts";
-import { type CliContext, pageFor, printLines, toAction } from "../context.ts";
+import { type CliContext, printLines, screenFor, toAction } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { knownNames } from "../known.ts";
 import { loadJob, loadReplayable } from "../load-replayable.ts";
@@ -67,7 +67,7 @@ async function verifyFindings(
   const known = plansIn(all);
   const failed = plansIn(failedStore(flags.reports).files());
 
-  const page = pageFor(stdout, process.env);
+  const page = screenFor(process, flags);
   const pool = startWorkers<VerifyTask, Verified>(1);
   const work = beginWork(context, "when slow");
   const findings: VerifiedFinding[] = [];

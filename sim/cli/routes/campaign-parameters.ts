@@ -5,7 +5,7 @@ import { parseSeeds } from "../parse/parse-seeds.ts";
 import { parseShard } from "../parse/parse-shard.ts";
 import { wholeNumber } from "../parse/whole-number.ts";
 import { parseOutput } from "../parse/parse-campaign-flags.ts";
-import { parsed, repeatable, text, toggle } from "../route.ts";
+import { parsed, repeatable, text } from "../route.ts";
 import { systemFile, variant } from "./parameters.ts";
 
 export const output = repeatable(
@@ -27,8 +27,6 @@ export const whichSubjects = {
 export const seeds = parsed(parseSeeds, "FROM..TO", "A seed, a range, random:N or TEXT:N (1..20)");
 
 export const baseline = text("FILE.json", "JSON report whose failures are accepted");
-
-export const full = toggle("Print every row, and more details");
 
 export const shard = (brief: string) => parsed(parseOwnShard, "I/N", brief);
 

@@ -1,6 +1,6 @@
 import { parseRuns } from "../parse/parse-budget.ts";
-import { EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
-import { json, RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
+import { EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text } from "../route.ts";
+import { full, json, RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
 
 export const explain = {
   brief: "Explain why a plan fails",
@@ -28,7 +28,7 @@ ${EXIT_CODES}`,
     ...whichRun,
     invariant: whichFailure,
     runs: parsed(parseRuns, "N", "Runs for each moment (10 to 50; fewer for Node programs)"),
-    full: toggle("Also print the less important steps"),
+    full,
     html: text("FILE.html", "Also write an HTML report"),
     json,
   },

@@ -1,6 +1,7 @@
 import { parseTimeBudget } from "../parse/parse-budget.ts";
 import { EXIT_CODES, type FlagsOf, manyArguments, parsed, type Route, text } from "../route.ts";
-import { baseline, full, output } from "./campaign-parameters.ts";
+import { baseline, output } from "./campaign-parameters.ts";
+import { full } from "./parameters.ts";
 
 export const merge = {
   brief: "Merge the reports of all shards",

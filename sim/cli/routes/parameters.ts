@@ -26,6 +26,8 @@ export const seed = (brief: string) => parsed(parseSeed, "N", brief);
 
 export const json = toggle("Print JSON");
 
+export const full = toggle("Print everything, not only one screen");
+
 export const strict = toggle("Fail on expected violations too");
 
 export const real = toggle("Run as real processes");

@@ -12,7 +12,7 @@ import {
   toggle,
   withDefault,
 } from "../route.ts";
-import { programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters.ts";
+import { full, programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters.ts";
 
 export const replay = {
   brief: "Run one plan again and show what happened",
@@ -70,7 +70,7 @@ ${EXIT_CODES}`,
     programs,
     times,
     log: withDefault("violation", choice(["violation", "all", "none"], "Events to print")),
-    full: toggle("Print up to 20 violations"),
+    full,
     until: parsed(parseEvent, "EVENT", "Print the events up to EVENT"),
     around: parsed(parseEvent, "EVENT", "Print the events around EVENT"),
     state: parsed(parseStatePlace, "n2@EVENT", "Print the state of a machine"),

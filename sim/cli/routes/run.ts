@@ -14,7 +14,6 @@ import {
 } from "../route.ts";
 import {
   baseline,
-  full,
   output,
   runLimit,
   seeds,
@@ -24,6 +23,7 @@ import {
   workers,
 } from "./campaign-parameters.ts";
 import {
+  full,
   invariantFile,
   monitors,
   json,

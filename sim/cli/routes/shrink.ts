@@ -1,6 +1,6 @@
 import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
 import { choice, EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
-import { RUN_USAGE, save, whichFailure, whichRun } from "./parameters.ts";
+import { full, RUN_USAGE, save, whichFailure, whichRun } from "./parameters.ts";
 
 export const shrink = {
   brief: "Minimize a failing plan, and save it as a regression",
@@ -40,6 +40,7 @@ ${EXIT_CODES}`,
     story: text("TEXT", "Description of the regression"),
     expect: choice(["fails", "passes"], "Expected result of the regression"),
     force: toggle("Overwrite an existing regression"),
+    full,
   },
   positional: oneArgument("FILE", "Plan (JSON), or scenario (YAML) with --policy and --seed"),
 } satisfies Route;

@@ -1,6 +1,6 @@
 import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
 import { type FlagsOf, manyArguments, parsed, type Route, text, toggle, withDefault } from "../route.ts";
-import { json, save } from "./parameters.ts";
+import { full, json, save } from "./parameters.ts";
 
 export const verify = {
   brief: "Check whether a change has repaired a finding",
@@ -44,6 +44,7 @@ EXIT CODES
     scenario: text("FILE", "Scenario to search instead of the plan's own, or none"),
     timeBudget: withDefault("10m", parsed(parseTimeBudget, "TIME", "Time limit for each finding")),
     reports: withDefault("reports", text("DIR", "Reports folder of cache-sim run")),
+    full,
     json,
   },
   positional: manyArguments("ID|PLAN", "Finding id or plan file"),

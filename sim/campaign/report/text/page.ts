@@ -5,6 +5,8 @@ export interface Page {
   /** The line width, in characters. */
   readonly width: number;
   readonly style: Style;
+  /** Whether the output must fit one screen, as it does without `--full`. Renderers then omit or cut their less important parts. */
+  readonly isBrief?: boolean;
 }
 
 export const plainPage: Page = { width: 120, style: plainStyle };

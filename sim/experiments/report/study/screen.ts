@@ -1,7 +1,7 @@
 /** The default output of a study in the terminal: its first page, cut to one screen, and then the verdict and the next command. */
 import { commandLine } from "../../../campaign/report/text/command-line.ts";
 import type { Page } from "../../../campaign/report/text/page.ts";
-import { count } from "../../../campaign/report/text/units.ts";
+import { fitted, SCREEN, section } from "../../../campaign/report/text/screen.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { hanging, paragraph, wrap } from "../../../campaign/report/text/wrap.ts";
 import type { StudyReport } from "../../study/explore.ts";
@@ -10,8 +10,6 @@ import { failureText, isUndecided } from "./answer.ts";
 import { type Review, reviewOf } from "./review.ts";
 import { detailLines, tableLines } from "./table.ts";
 import { brokenRunOf, replayOf } from "./violations.ts";
-
-const SCREEN = { lineCount: 40, width: 100 };
 
 /** How the study was run. `file` is the study's file, as commands name it. */
 interface Invocation {
@@ -29,17 +27,10 @@ export function renderStudy(report: StudyReport, invocation: Invocation, page: P
   return reviewLines(report, { ...page, width: Math.min(page.width, SCREEN.width) }, lineCountMax);
 }
 
-/** To fit `lineCountMax`, drops the last items of the sections that are longest for their weight, and says so. */
 function reviewLines(report: StudyReport, page: Page, lineCountMax: number): string[] {
   const { headline, reasons, table, others, listings, assumptions, limits } = reviewOf(report);
   const wrapped = (text: string): string[] => wrap(visible(text), page.width);
   const bullet = (text: string): string[] => hanging("- ", wrap(visible(text), page.width - 2));
-  const section = (head: string[], items: string[][], weight: number) => ({
-    head,
-    items,
-    weight,
-    cutCount: 0,
-  });
   const listing = ({ title, text }: Review["listings"][number]): string[] => [
     ...wrapped(title),
     ...text.split("\n").map((line) => `  ${visible(line)}`),
@@ -60,18 +51,7 @@ function reviewLines(report: StudyReport, page: Page, lineCountMax: number): str
     section([strong("Limits")], limits.map(bullet), 5),
     section(listings.length === 0 ? [] : [strong("Configuration")], listings.map(listing), 2),
   ];
-  const linesOf = ({ head, items, cutCount }: (typeof sections)[number]): string[] => [
-    ...head,
-    ...items.flat(),
-    ...(cutCount === 0 ? [] : [faint(`  (${count(cutCount)} more with --full)`)]),
-  ];
-  while (sections.flatMap(linesOf).length > lineCountMax) {
-    const lengths = sections.map(({ items, weight }) => items.flat().length / weight);
-    const longest = sections[lengths.lastIndexOf(Math.max(...lengths))];
-    if (longest?.items.pop() === undefined) break;
-    longest.cutCount++;
-  }
-  return sections.flatMap(linesOf);
+  return fitted(sections, lineCountMax, page);
 }
 
 export function verdictLines(report: StudyReport, invocation: Invocation, { style, width }: Page): string[] {
