@@ -18,6 +18,7 @@ import { WIRE_VERSION } from "../../../src/wire/codec.ts";
 import { parseSubject, subjectBaseName } from "../../engine/contract/subject-text.ts";
 import { FRAME_BYTES_MAX } from "../adapter/cache-frames.ts";
 import { type Metered, TurnMeter } from "./turn-meter.ts";
+import { messageOf } from "../../../src/base/errors.ts";
 
 export interface NodeSettings {
   readonly policy: string;
@@ -126,8 +127,6 @@ async function serve(settings: NodeSettings): Promise<void> {
 process.on("disconnect", () => process.exit());
 process.once("message", (settings: NodeSettings) => {
   serve(settings).catch((error: unknown) => {
-    process.stderr.write(`${error instanceof Error ? error.message : String(error)}\n`, () =>
-      process.exit(1),
-    );
+    process.stderr.write(`${messageOf(error)}\n`, () => process.exit(1));
   });
 });

@@ -88,3 +88,8 @@ export function judged(finding: Omit<Comparison, "verdict">, slack = 0): Compari
 export function measuredShare(count: number, size: number): Pick<Comparison, "ours" | "interval" | "by"> {
   return { ours: count / size, interval: shareInterval(count, size), by: "cache" };
 }
+
+/** Returns the comparison fields for a result of the cache that has no sampling error. */
+export function exactly(ours: number): Pick<Comparison, "ours" | "interval" | "by"> {
+  return { ours, interval: { low: ours, high: ours }, by: "cache" };
+}

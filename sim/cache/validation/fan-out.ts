@@ -2,7 +2,7 @@ import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import { type Comparison, judged, measuredShare } from "./comparison.ts";
-import { foreignKeys, quietPlan } from "./quiet-plan.ts";
+import { COORDINATOR, foreignKeys, QUIET_NETWORK, quietPlan } from "./quiet-plan.ts";
 
 interface FanOut {
   readonly width: number;
@@ -32,16 +32,13 @@ export async function validateFanOut(system: System): Promise<Comparison[]> {
 
 async function countSlow(system: System, { width, slowShare, requests }: FanOut): Promise<number> {
   const machines = namesFrom(4, "n");
-  const clients = Array.from({ length: width }, (_, index) => ({ id: `c${index}`, machine: "n1" }));
+  const clients = Array.from({ length: width }, (_, index) => ({ id: `c${index}`, machine: COORDINATOR }));
   const plan = quietPlan(system, {
     policy: "quorum(read=1,write=1)",
     cluster: { machines, replication: 1 },
     clients,
     network: {
-      latency: { kind: "constant", ms: 1 },
-      loss: 0,
-      duplicate: 0,
-      reorder: 1,
+      ...QUIET_NETWORK,
       messages: {
         "read-reply": {
           latency: {
@@ -55,7 +52,7 @@ async function countSlow(system: System, { width, slowShare, requests }: FanOut)
       },
     },
   });
-  const keys = foreignKeys(system, plan, "n1", width);
+  const keys = foreignKeys(system, plan, width);
   const operations = Array.from({ length: requests }, (_, request) =>
     clients.map(({ id }, index) => ({
       id: `${id}#${request}`,

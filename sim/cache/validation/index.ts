@@ -21,6 +21,19 @@ export interface ValidationPart {
 
 const models = [...pbsModels, ymmrAsPrinted];
 
+/** The tables that are not split into cells. */
+const WHOLE_TABLES = {
+  "k-staleness": validateStaleness,
+  "t-visibility": validateVisibility,
+  quorums: validateAvailability,
+  "fan-out": validateFanOut,
+  placement: validatePlacement,
+  "lost-writes": validateLostWrites,
+  queueing: validateQueueing,
+  sampling: validateSampling,
+  metastable: validateMetastable,
+};
+
 /** Splits the tables into parts. The slowest parts come first, so that no worker is left running one at the end. */
 export function validationParts(tables: readonly ValidationTable[]): ValidationPart[] {
   return tables.flatMap((table): ValidationPart[] => {
@@ -38,28 +51,7 @@ export async function validate(
   system: System,
   trialCount: number,
 ): Promise<Comparison[]> {
-  switch (part.table) {
-    case "pbs":
-      return validatePbs(part, system, trialCount);
-    case "k-staleness":
-      return validateStaleness(system);
-    case "t-visibility":
-      return validateVisibility(system);
-    case "quorums":
-      return validateAvailability(system);
-    case "fan-out":
-      return validateFanOut(system);
-    case "placement":
-      return validatePlacement(system);
-    case "lost-writes":
-      return validateLostWrites(system);
-    case "queueing":
-      return validateQueueing(system);
-    case "sampling":
-      return validateSampling(system);
-    case "metastable":
-      return validateMetastable(system);
-  }
+  return part.table === "pbs" ? validatePbs(part, system, trialCount) : WHOLE_TABLES[part.table](system);
 }
 
 async function validatePbs(

@@ -10,7 +10,7 @@ import type { Draw } from "../../engine/kernel/draw.ts";
 import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
-import { type Comparison, judged, measuredShare } from "./comparison.ts";
+import { type Comparison, exactly, judged, measuredShare } from "./comparison.ts";
 import { originPlan } from "./origin-plan.ts";
 
 const table = "metastable";
@@ -82,10 +82,6 @@ function requestsIn({ record }: Outcome, fromS: number, untilS: number): History
 
 function queriesIn({ record }: Outcome, fromS: number, untilS: number): number {
   return (record.origin?.arrivalsUs ?? []).filter((atUs) => isBetween(atUs, fromS, untilS)).length;
-}
-
-function exactly(ours: number): Pick<Comparison, "ours" | "interval" | "by"> {
-  return { ours, interval: { low: ours, high: ours }, by: "cache" };
 }
 
 function claim(what: string, published: boolean, ours: boolean): Comparison {

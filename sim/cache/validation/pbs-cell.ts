@@ -9,15 +9,12 @@ import {
   quantileInterval,
   shareInterval,
 } from "./comparison.ts";
-import { GRID_MS, type PbsModel, PUBLISHED_TRIALS, publishedAtOnce, publishedCells } from "./pbs-models.ts";
-import { runTrials } from "./pbs-trials.ts";
+import { GRID_MS, PUBLISHED_TRIALS, publishedAtOnce, publishedCells } from "./pbs-models.ts";
+import { type PbsSetting, runTrials } from "./pbs-trials.ts";
 import { findVisibility, staleAfter, type Visibility } from "./pbs-visibility.ts";
 
-export interface PbsCell {
-  readonly model: PbsModel;
+export interface PbsCell extends Omit<PbsSetting, "seed"> {
   readonly column: string;
-  readonly read: number;
-  readonly write: number;
 }
 
 const QUANTILE = 0.999;

@@ -2,8 +2,9 @@ import type { Plan, PlanOperation } from "../../engine/contract/plan.ts";
 import { run } from "../../engine/run/run.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
-import { quietPlan } from "./quiet-plan.ts";
+import { COORDINATOR, foreignKeys, quietPlan } from "./quiet-plan.ts";
 import { type PbsModel, pbsNetwork } from "./pbs-models.ts";
+import { groupBy, sumOf } from "../../engine/kernel/collections.ts";
 
 /**
  * Runs write-then-read trials against the real cache code. A client on a non-replica machine sets a new key, and reads it some
@@ -25,7 +26,6 @@ export interface PbsTrials {
   readonly consistent: readonly boolean[];
 }
 
-const COORDINATOR = "n1";
 const REPLICAS = ["n2", "n3", "n4"] as const;
 const TRIALS_PER_RUN = 1000;
 /** The time allowed per trial, which far exceeds the 99.9th percentile of a write plus a read. An unfinished operation is an error. */
@@ -34,7 +34,7 @@ const FEW = 30;
 /** When the first operation starts. By then, the nodes have connected and can vote. */
 const FIRST_MS = 1000;
 
-/** Runs the trials with these numbers. `waitMs` gives each trial's wait between the end of its set and its get. */
+/** Runs the trials with these ascending numbers. `waitMs` gives each trial's wait between the end of its set and its get. */
 export async function runTrials(
   system: System,
   setting: PbsSetting,
@@ -42,13 +42,9 @@ export async function runTrials(
   waitMs: (trial: number) => number,
 ): Promise<PbsTrials> {
   const results = { readMs: [] as number[], writeMs: [] as number[], consistent: [] as boolean[] };
-  let next = 0;
-  while (next < trials.length) {
-    // Trials are grouped by number, so that a trial keeps its group's seed whichever other trials run.
-    const group = Math.floor((trials[next] as number) / TRIALS_PER_RUN);
-    const first = next;
-    while (next < trials.length && Math.floor((trials[next] as number) / TRIALS_PER_RUN) === group) next++;
-    const plan = planOf(system, setting, group, trials.slice(first, next), waitMs);
+  // Trials are grouped by number, so that a trial keeps its group's seed whichever other trials run.
+  for (const [group, own] of groupBy(trials, (trial) => Math.floor(trial / TRIALS_PER_RUN))) {
+    const plan = planOf(system, setting, group, own, waitMs);
     const { record } = await run(plan, { system, invariants: [] });
     for (const { kind, value, result, callUs, returnUs, id } of record.history) {
       if (result !== "ok") throw new Error(`validation: ${id} under ${plan.policy} ended with "${result}"`);
@@ -68,9 +64,7 @@ function planOf(
   waitMs: (trial: number) => number,
 ): Plan {
   // End the run soon after its last trial, because even idle simulated machines cost CPU time.
-  const endMs = Math.ceil(
-    TRIAL_MS * (trials.length + FEW) + trials.reduce((sum, trial) => sum + waitMs(trial), 0),
-  );
+  const endMs = Math.ceil(TRIAL_MS * (trials.length + FEW) + sumOf(trials, waitMs));
   const plan = quietPlan(system, {
     phases: { healMs: endMs, settleMs: endMs, endMs },
     scenario: "pbs",
@@ -83,20 +77,10 @@ function planOf(
 }
 
 function operationsOf(system: System, plan: Plan, trial: number, waitMs: number): PlanOperation[] {
-  const key = keyOf(system, plan, trial);
+  const key = foreignKeys(system, plan, 1, `k${trial}.`)[0] as string;
   const each = { client: "c", atMs: FIRST_MS, key };
   return [
     { ...each, id: `w${trial}`, f: "set", input: { value: `v${trial}` } },
     { ...each, id: `r${trial}`, f: "get", afterMs: wholeMicros(waitMs) },
   ];
-}
-
-/** Returns a key for this trial that the coordinator does not own. */
-function keyOf(system: System, plan: Plan, trial: number): string {
-  for (let attempt = 0; ; attempt++) {
-    const key = `k${trial}.${attempt}`;
-    const replicas = system.owners(key, plan);
-    if (replicas === null) throw new Error(`validation: ${plan.policy} has no fixed owners`);
-    if (!replicas.includes(COORDINATOR)) return key;
-  }
 }

@@ -5,6 +5,15 @@ const NEVER_MS = 2_000_000_000;
 /** The default run length. It spans hours, but almost nothing happens in them. */
 const QUIET_MS = 20_000_000;
 
+/** The machine that the client calls. */
+export const COORDINATOR = "n1";
+export const QUIET_NETWORK = {
+  latency: { kind: "constant", ms: 1 },
+  loss: 0,
+  duplicate: 0,
+  reorder: 1,
+} as const;
+
 /** A plan in which only its operations happen, without background work, retries or losses. */
 export function quietPlan(system: System, changes: Partial<Plan> & Pick<Plan, "policy" | "cluster">): Plan {
   const endMs = changes.phases?.endMs ?? QUIET_MS;
@@ -14,8 +23,8 @@ export function quietPlan(system: System, changes: Partial<Plan> & Pick<Plan, "p
     scenario: "validation",
     seed: 1,
     system: system.name,
-    network: { latency: { kind: "constant", ms: 1 }, loss: 0, duplicate: 0, reorder: 1 },
-    clients: [{ id: "c", machine: "n1" }],
+    network: QUIET_NETWORK,
+    clients: [{ id: "c", machine: COORDINATOR }],
     deadlineMs: 600_000,
     operations: [],
     faults: [],
@@ -32,14 +41,14 @@ export function quietPlan(system: System, changes: Partial<Plan> & Pick<Plan, "p
   };
 }
 
-/** Returns `count` keys that the machine does not own, so that its operations on them must use the network. */
-export function foreignKeys(system: System, plan: Plan, machine: string, count: number): string[] {
+/** Returns `count` keys that the coordinator does not own, so that its operations on them must use the network. */
+export function foreignKeys(system: System, plan: Plan, count: number, prefix = "k"): string[] {
   const keys: string[] = [];
   for (let attempt = 0; keys.length < count; attempt++) {
-    const key = `k${attempt}`;
+    const key = `${prefix}${attempt}`;
     const replicas = system.owners(key, plan);
     if (replicas === null) throw new Error(`validation: ${plan.policy} has no fixed owners`);
-    if (!replicas.includes(machine)) keys.push(key);
+    if (!replicas.includes(COORDINATOR)) keys.push(key);
   }
   return keys;
 }

@@ -9,7 +9,7 @@ import { preparePlan } from "../../engine/registry/prepare-plan.ts";
 import { type ScenarioInput, scenarioSchema } from "../../engine/plan/scenario/scenario.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
-import { type Comparison, judged } from "./comparison.ts";
+import { type Comparison, exactly, judged } from "./comparison.ts";
 
 const table = "sampling";
 const remark = "a complete run takes the place of the published number; ours is from ten sampled runs";
@@ -91,15 +91,7 @@ async function compareCollapses(system: System): Promise<Comparison[]> {
     const ours =
       (await simulateSamples(system, setup, SAMPLES.restart)).filter(hasCollapsed).length / SEEDS.length;
     const what = `share of runs that collapse 20% ${side} ${critical}/s`;
-    const comparison = judged({
-      table,
-      what,
-      published,
-      ours,
-      interval: { low: ours, high: ours },
-      by: "cache",
-      remark,
-    });
+    const comparison = judged({ table, what, published, ...exactly(ours), remark });
     // Agreement is meaningful only if the complete run collapses above the critical rate and not below it.
     comparisons.push(
       published === Number(side === "above") ? comparison : { ...comparison, verdict: "differs" },

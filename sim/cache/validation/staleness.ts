@@ -8,7 +8,7 @@ import type { System } from "../../engine/contract/system.ts";
 import { power } from "../../engine/kernel/power.ts";
 import { namesFrom } from "../../engine/plan/scenario/scenario-names.ts";
 import { type Comparison, judged, measuredShare } from "./comparison.ts";
-import { foreignKeys, quietPlan } from "./quiet-plan.ts";
+import { foreignKeys, QUIET_NETWORK, quietPlan } from "./quiet-plan.ts";
 
 const ROUNDS = 2000;
 const WITHIN = [1, 2, 3, 5, 10];
@@ -38,16 +38,10 @@ async function countFresh(system: System, k: number): Promise<number> {
   const plan = quietPlan(system, {
     policy: "quorum(read=1,write=1)",
     cluster: { machines, replication: 3 },
-    network: {
-      latency: { kind: "constant", ms: 1 },
-      loss: 0,
-      duplicate: 0,
-      reorder: 1,
-      near: { machines: replicas, awayMs: AWAY_MS },
-    },
+    network: { ...QUIET_NETWORK, near: { machines: replicas, awayMs: AWAY_MS } },
   });
   const operations: PlanOperation[] = [];
-  for (const [index, key] of foreignKeys(system, plan, "n1", ROUNDS).entries()) {
+  for (const [index, key] of foreignKeys(system, plan, ROUNDS).entries()) {
     const round = index + 1;
     for (let write = 1; write <= k; write++) {
       operations.push({
