@@ -1,5 +1,4 @@
-import { type Figure, estimate, type Measure } from "../../engine/check/measures/measure.ts";
-import { measureByName } from "../../engine/check/measures/index.ts";
+import { type Figure, quantilesOf } from "../../engine/check/measures/measure.ts";
 import { readLatency, writeLatency } from "../../engine/check/measures/availability.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
@@ -39,14 +38,12 @@ export function samplesByRegion(outcome: Outcome): RegionSamples[] {
 }
 
 export function latencyByRegion(samples: readonly RegionSamples[]): RegionLatency[] {
-  const median = measureByName("read-p50") as Measure;
   return [...groupBy(samples, ({ region }) => region)].map(([region, own]) => {
-    const of = (kind: "reads" | "writes"): number | null =>
-      estimate(
-        median,
-        own.map((each) => each[kind]),
-      );
-    const medians = { readMs: of("reads"), writeMs: of("writes") };
+    const medianOf = (figures: readonly Figure[]): number | null => quantilesOf(figures, [0.5])[0] ?? null;
+    const medians = {
+      readMs: medianOf(own.map(({ reads }) => reads)),
+      writeMs: medianOf(own.map(({ writes }) => writes)),
+    };
     const failed = (["readMs", "writeMs"] as const).filter((field) => medians[field] === Infinity);
     for (const field of failed) medians[field] = null;
     return { region, ...medians, ...(failed.length > 0 && { failed }) };

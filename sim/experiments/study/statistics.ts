@@ -1,7 +1,8 @@
 import {
-  type Figure,
   estimate,
+  type Figure,
   type Measure,
+  pooledMean,
   pooledSamples,
   rankOf,
   sampleCount,
@@ -174,29 +175,9 @@ function hasTooFew({ quantile = 0.5 }: Measure, figures: readonly Figure[]): boo
 }
 
 /** Returns a function that computes the measure for a bootstrap resample, given how often each run was picked. */
-function weigh(
-  { quantile = 0.5, unit }: Measure,
-  figures: readonly Figure[],
-): (weights: Uint16Array) => number | null {
-  const scale = unit === "per thousand" ? 1000 : 1;
-  if (figures.some(({ kind }) => kind === "samples")) return weighQuantile(quantile, figures);
-  const parts = figures.map((figure) => (figure.kind === "ratio" ? figure.part : valueOf(figure)));
-  const wholes = figures.map((figure) =>
-    figure.kind === "ratio" ? figure.whole : figure.kind === "value" && figure.value !== null ? 1 : 0,
-  );
-  return (weights) => {
-    let part = 0;
-    let whole = 0;
-    for (const [run, weight] of weights.entries()) {
-      part += weight * (parts[run] ?? 0);
-      whole += weight * (wholes[run] ?? 0);
-    }
-    return whole === 0 ? null : (part / whole) * scale;
-  };
-}
-
-function valueOf(figure: Figure): number {
-  return figure.kind === "value" ? (figure.value ?? 0) : 0;
+function weigh(measure: Measure, figures: readonly Figure[]): (weights: Uint16Array) => number | null {
+  if (figures.some(({ kind }) => kind === "samples")) return weighQuantile(measure.quantile ?? 0.5, figures);
+  return (weights) => pooledMean(measure, figures, weights);
 }
 
 /** Like `weigh`, for a quantile. It sorts all samples once, so that each resample only has to count up to the quantile. */

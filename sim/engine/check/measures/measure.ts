@@ -86,20 +86,30 @@ export type Need =
   | "origin";
 
 /** Pools the figures of one or more runs into a value in the measure's unit. Returns null if they hold no evidence. */
-export function estimate({ quantile = 0.5, unit }: Measure, figures: readonly Figure[]): number | null {
+export function estimate(measure: Measure, figures: readonly Figure[]): number | null {
+  return quantilesOf(figures, [measure.quantile ?? 0.5])[0] ?? pooledMean(measure, figures);
+}
+
+/** Pools the figures that are ratios or values. `weights` says how often each run counts, by default once. */
+export function pooledMean(
+  { unit }: Measure,
+  figures: readonly Figure[],
+  weights?: Uint16Array,
+): number | null {
   const scale = unit === "per thousand" ? 1000 : 1;
   let part = 0;
   let whole = 0;
-  for (const figure of figures) {
+  for (const [run, figure] of figures.entries()) {
+    const weight = weights?.[run] ?? 1;
     if (figure.kind === "ratio") {
-      part += figure.part;
-      whole += figure.whole;
+      part += weight * figure.part;
+      whole += weight * figure.whole;
     } else if (figure.kind === "value" && figure.value !== null) {
-      part += figure.value;
-      whole++;
+      part += weight * figure.value;
+      whole += weight;
     }
   }
-  return quantilesOf(figures, [quantile])[0] ?? (whole === 0 ? null : (part / whole) * scale);
+  return whole === 0 ? null : (part / whole) * scale;
 }
 
 export function sampleCount(figure: Figure): number {
