@@ -3,7 +3,7 @@ import type { Policy } from "../../../src/index.ts";
 import { fewestMembers } from "../../engine/contract/members.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
-import { parseSubject, promisesOf } from "../../engine/contract/subject-text.ts";
+import { promisesOf } from "../../engine/contract/subject-text.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
 import { evicts, usesLru } from "./cache-settings.ts";
@@ -91,11 +91,7 @@ export function findsAll(plan: Plan, guarantees: Policy): boolean {
 
 /** Whether the policy guarantees regular reads, which never return anything older than the last acknowledged write. */
 export function isRegular({ policy, cluster }: Plan, guarantees: Policy): boolean {
-  return promisesOf(
-    guarantees,
-    parseSubject(policy, guarantees.parameters)?.parameters ?? {},
-    cluster.replication,
-  ).includes("regular");
+  return promisesOf(guarantees, policy, cluster.replication).includes("regular");
 }
 
 /** Whether the network flips bits, always or during a fault. */

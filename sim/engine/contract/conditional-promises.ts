@@ -1,5 +1,6 @@
 import type { Excuse } from "./invariant.ts";
 import type { SubjectGuarantees } from "./system.ts";
+import { promisesOf } from "./subject-text.ts";
 
 /**
  * Finds the probe (an event that the system reports, such as a failover) that ended a conditional guarantee in this run. A
@@ -46,4 +47,14 @@ export function promiseEndUs(
 /** The invariants that the system under test guarantees only until it reports a certain event (a probe), such as a failover. */
 export function promisedUntil({ promisesUntil = {} }: SubjectGuarantees): readonly string[] {
   return Object.values(promisesUntil).flatMap((conditional) => conditional ?? []);
+}
+
+/** The invariants that a subject guarantees at this replication factor, including those that it guarantees only conditionally. */
+export function promisesFor(
+  guarantees: SubjectGuarantees | undefined,
+  subject: string,
+  replication: number,
+): readonly string[] {
+  if (guarantees === undefined) return [];
+  return [...promisesOf(guarantees, subject, replication), ...promisedUntil(guarantees)];
 }

@@ -72,15 +72,16 @@ export function subjectProblem(
 }
 
 /**
- * The invariants that a subject guarantees with these parameters and this replication factor. A subject with default parameters
+ * The invariants that a subject guarantees with the parameters in `text` at this replication factor. A subject with the defaults
  * must keep all its declared guarantees at any replication factor. Otherwise a default quorum that is too small would excuse its
  * own violations.
  */
 export function promisesOf(
   guarantees: SubjectGuarantees,
-  parameters: SubjectParameters,
+  text: string,
   replication: number,
 ): readonly string[] {
+  const parameters = parseSubject(text, guarantees.parameters)?.parameters ?? {};
   if (guarantees.promisesOf === undefined || Object.keys(parameters).length === 0) return guarantees.promises;
   const usual = (guarantees.parameters ?? []).map(
     ({ name, usualFor }) => [name, usualFor(replication)] as const,
@@ -98,11 +99,10 @@ export function suitsReplication(
   { usual, drawn }: { readonly usual: number; readonly drawn: number },
 ): boolean {
   const guarantees = subjects.find(({ name }) => name === subjectBaseName(text));
-  const parsed = parseSubject(text, guarantees?.parameters);
-  if (parsed === null || guarantees === undefined) return true;
+  if (parseSubject(text) === null || guarantees === undefined) return true;
   if (subjectProblem(text, [guarantees], drawn) !== null) return false;
-  const promises = promisesOf(guarantees, parsed.parameters, drawn);
-  return promisesOf(guarantees, parsed.parameters, usual).every((promise) => promises.includes(promise));
+  const promises = promisesOf(guarantees, text, drawn);
+  return promisesOf(guarantees, text, usual).every((promise) => promises.includes(promise));
 }
 
 /** The original name of each policy that was renamed. Files, commands and programs may use either name. */

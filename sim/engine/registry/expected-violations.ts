@@ -6,7 +6,8 @@ import { clocksBeyondSkew } from "../plan/clock-band.ts";
 import { LOSSY_NETWORK, steadyLoss } from "../run/loss-budget.ts";
 import { OVER_BUDGET } from "../run/over-budget.ts";
 import { REAL_TIME } from "../run/real-time.ts";
-import { findSubject, promisesFor, type Registry } from "./registry.ts";
+import { findSubject, type Registry } from "./registry.ts";
+import { promisesFor } from "../contract/conditional-promises.ts";
 
 /** Returns whether a policy may violate an invariant without failing the campaign. */
 export type IsExpected = (
@@ -25,7 +26,7 @@ export function expectedViolations({ systems, invariants }: Registry, isStrict: 
   );
   return (subject, invariant, replication, hasPromiseEnded = false) => {
     if (hasPromiseEnded) return !isStrict;
-    const promises = promisesFor(systems, subject, replication);
+    const promises = promisesFor(findSubject(systems, subject)?.guarantees, subject, replication);
     return !isStrict && !promises.includes(invariant) && !unconditional.has(invariant);
   };
 }

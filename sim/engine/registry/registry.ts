@@ -1,18 +1,11 @@
 import { parseBound } from "../check/measures/bounds.ts";
 import type { PlanSource } from "../check/measures/companion-runs.ts";
 import { expectationProblem } from "../check/measures/expectations.ts";
-import { promisedUntil } from "../contract/conditional-promises.ts";
 import { type Invariant, usualNames } from "../contract/invariant.ts";
 import { type Configurator, type KnownNames, withMessages } from "../plan/load/load-names.ts";
 import type { Plan } from "../contract/plan.ts";
 import { isInvariantFile } from "../contract/invariant-file.ts";
-import {
-  presentSubjects,
-  parseSubject,
-  subjectBaseName,
-  subjectProblem,
-  promisesOf,
-} from "../contract/subject-text.ts";
+import { presentSubjects, parseSubject, subjectBaseName, subjectProblem } from "../contract/subject-text.ts";
 import type { MeteredSystem, RunOptions } from "../run/run-options.ts";
 import type { WarmingSystem } from "../plan/draw/plan-application.ts";
 import { didYouMean, oneOf } from "../text/suggest.ts";
@@ -72,24 +65,6 @@ export function findSubject(systems: readonly System[], subject: string): FoundS
     if (guarantees !== undefined) return { system, guarantees };
   }
   return undefined;
-}
-
-/** The invariants that a subject guarantees at this replication factor, including those that it guarantees only conditionally. */
-export function promisesFor(
-  systems: readonly System[],
-  subject: string,
-  replication: number,
-): readonly string[] {
-  const guarantees = findSubject(systems, subject)?.guarantees;
-  if (guarantees === undefined) return [];
-  return [...promisesAlways(systems, subject, replication), ...promisedUntil(guarantees)];
-}
-
-/** The invariants that a subject guarantees in every run. */
-function promisesAlways(systems: readonly System[], subject: string, replication: number): readonly string[] {
-  const guarantees = findSubject(systems, subject)?.guarantees;
-  if (guarantees === undefined) return [];
-  return promisesOf(guarantees, parseSubject(subject, guarantees.parameters)?.parameters ?? {}, replication);
 }
 
 /** Draws the plan for one seed of a job. `suspect` is used only when a pair of requests is tested for a race. */

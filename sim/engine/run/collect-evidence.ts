@@ -1,7 +1,6 @@
 import type { FaultEvidence, RunEvidence } from "../contract/run-evidence.ts";
-import { promisedUntil } from "../contract/conditional-promises.ts";
+import { promisesFor } from "../contract/conditional-promises.ts";
 import type { Evidence, Invariant, RunRecord } from "../contract/invariant.ts";
-import { parseSubject, promisesOf } from "../contract/subject-text.ts";
 import type { SubjectGuarantees } from "../contract/system.ts";
 import { compareTexts } from "../kernel/collections.ts";
 import { expiryErrorUs } from "../plan/clock-band.ts";
@@ -20,7 +19,7 @@ export function collectEvidence(
   guarantees: SubjectGuarantees | undefined,
   plannedFaults = 0,
 ): RunEvidence {
-  const promised = guarantees === undefined ? [] : promisedIn(record, guarantees);
+  const promised = promisesFor(guarantees, record.plan.policy, record.plan.cluster.replication);
   const waiverOf = waiversIn(record, guarantees);
   const clockErrorUs = expiryErrorUs(record.plan);
   const checked = clockErrorUs === 0 ? record : { ...record, clockErrorUs };
@@ -62,11 +61,6 @@ function waitingKinds(faults: RunRecord["plan"]["faults"]): string[] {
     .filter(hasTrigger)
     .map(({ kind }) => kind)
     .sort(compareTexts);
-}
-
-function promisedIn({ plan }: RunRecord, guarantees: SubjectGuarantees): string[] {
-  const { parameters = {} } = parseSubject(plan.policy, guarantees.parameters) ?? {};
-  return [...promisesOf(guarantees, parameters, plan.cluster.replication), ...promisedUntil(guarantees)];
 }
 
 const ONE_RUN: Evidence = { checked: 1, waived: 0 };

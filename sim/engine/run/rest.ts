@@ -1,8 +1,7 @@
 /** Waits until a healed system is quiescent, and inspects its machines. */
 import type { Gauge } from "../contract/accounts.ts";
-import { promisedUntil } from "../contract/conditional-promises.ts";
+import { promisesFor } from "../contract/conditional-promises.ts";
 import type { Invariant, MachineEnd, RunRecord } from "../contract/invariant.ts";
-import { parseSubject, promisesOf } from "../contract/subject-text.ts";
 import { runUntil } from "./run-until.ts";
 import type { Simulation } from "./simulation.ts";
 
@@ -84,11 +83,7 @@ export async function runToRest(
 }
 
 function promisedAtRest({ plan, guarantees }: Simulation, invariants: readonly Invariant[]): Invariant[] {
-  const parameters = parseSubject(plan.policy, guarantees?.parameters)?.parameters ?? {};
-  const promises =
-    guarantees === undefined
-      ? []
-      : [...promisesOf(guarantees, parameters, plan.cluster.replication), ...promisedUntil(guarantees)];
+  const promises = promisesFor(guarantees, plan.policy, plan.cluster.replication);
   return invariants.filter(
     ({ name, isAtRest, isUnconditional }) =>
       isAtRest === true && (isUnconditional === true || promises.includes(name)),

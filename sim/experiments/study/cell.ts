@@ -12,7 +12,6 @@ import {
 import { countOverTime, type TimeCounts } from "../../engine/check/measures/timeline.ts";
 import { windowOf } from "../../engine/check/measures/origin.ts";
 import type { Outcome, VisibilityPoint } from "../../engine/run/outcome.ts";
-import { parseSubject } from "../../engine/contract/subject-text.ts";
 import { run } from "../../engine/run/run.ts";
 import {
   findSubject,
@@ -132,8 +131,7 @@ function promisesIn(
   const known = invariantsOf(registry, system);
   const names = scenario.invariants ?? usualNames(known, scenario.monitors);
   const checked = known.filter(({ name }) => names.includes(name));
-  const { parameters = {} } = parseSubject(policy, guarantees.parameters) ?? {};
-  return promisedBy(guarantees, parameters, scenario.cluster.replication, checked);
+  return promisedBy(guarantees, policy, scenario.cluster.replication, checked);
 }
 
 async function runSeed(

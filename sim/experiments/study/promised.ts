@@ -1,6 +1,6 @@
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import { promisesOf } from "../../engine/contract/subject-text.ts";
-import type { SubjectGuarantees, SubjectParameters } from "../../engine/contract/system.ts";
+import type { SubjectGuarantees } from "../../engine/contract/system.ts";
 
 export interface Promised {
   readonly invariant: string;
@@ -19,11 +19,11 @@ export interface Promised {
  */
 export function promisedBy(
   guarantees: SubjectGuarantees,
-  parameters: SubjectParameters,
+  policy: string,
   replication: number,
   checked: readonly Invariant[],
 ): Promised[] {
-  const always = promisesOf(guarantees, parameters, replication);
+  const always = promisesOf(guarantees, policy, replication);
   const conditional = Object.entries(guarantees.promisesUntil ?? {});
   return checked.flatMap(({ name, isUnconditional }): Promised[] => {
     if (isUnconditional === true) return [];

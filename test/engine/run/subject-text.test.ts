@@ -55,16 +55,16 @@ describe("a policy name with parameters", () => {
 
   test("determines the guarantees: quorum is regular only if reads and writes overlap", () => {
     const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
-    expect(promisesOf(quorum, {}, 3)).toContain("regular");
-    expect(promisesOf(quorum, { read: 1 }, 3)).not.toContain("regular");
-    expect(promisesOf(quorum, { read: 1, write: 3 }, 3)).toContain("regular");
-    expect(promisesOf(quorum, { read: 1 }, 3)).toContain("replicas-converge");
+    expect(promisesOf(quorum, "quorum", 3)).toContain("regular");
+    expect(promisesOf(quorum, "quorum(read=1)", 3)).not.toContain("regular");
+    expect(promisesOf(quorum, "quorum(read=1,write=3)", 3)).toContain("regular");
+    expect(promisesOf(quorum, "quorum(read=1)", 3)).toContain("replicas-converge");
   });
 
   test("still guarantees regular reads when its default quorum sizes would be too small for two replicas", () => {
     const quorum = cards.find(({ name }) => name === "quorum") as SubjectGuarantees;
     const parameters = (quorum.parameters ?? []).map((each) => ({ ...each, usualFor: () => 1 }));
-    expect(promisesOf({ ...quorum, parameters }, {}, 2)).toContain("regular");
+    expect(promisesOf({ ...quorum, parameters }, "quorum", 2)).toContain("regular");
   });
 });
 
