@@ -12,11 +12,12 @@ import {
   backendCallsOf,
 } from "./observation.ts";
 import { profileOf } from "./orders.ts";
-import { textOf, Variation } from "./outcome.ts";
+import { lastNameOf, textOf, Variation } from "./outcome.ts";
 import { alone } from "./send-in-order.ts";
 import { lastingIn } from "./settings.ts";
 import type { Surveyed } from "./surveyed.ts";
 import { SETUP_AGE_MS, type TrialRunner } from "./trial-runner.ts";
+import { changesIn } from "./updates.ts";
 
 /** Whether the value looks like a status, such as the flag with which a job marks a row as done. */
 const isStatus = (value: unknown): boolean =>
@@ -173,10 +174,16 @@ export class AfterEffects {
   }
 
   private showsUntouched(read: PlanOperation, seen: Observation, usual = this.untouched.get(read)): boolean {
+    // Skip the fields that the read itself updates, such as a last visit. If it does not await that, it may show either value.
+    const effects = this.operations.find(({ request }) => request.f === read.f)?.seen.effects ?? [];
+    const updated = changesIn(effects).updates.flatMap(({ fields }) =>
+      fields.map(({ path }) => lastNameOf(path)),
+    );
+    const own = new Set(updated);
     const shown = (each: Observation): string =>
       this.variation
         .outcomeOf({ ...each, answers: [] })
-        .reads.map(textOf)
+        .reads.map((fields) => textOf(new Map([...fields].filter(([name]) => !own.has(lastNameOf(name))))))
         .join();
     return usual !== undefined && shown(seen) === shown(usual);
   }

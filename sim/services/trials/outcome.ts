@@ -73,7 +73,8 @@ export const valuesIn = (data: unknown): unknown[] => leavesOf(data).map(([, val
 /** Matches sequential ids. They are the same in every run, so comparing runs would not reveal them. */
 const COUNTED = /^(?:[A-Za-z]+[_-]?)?\d+$/;
 
-const partsOf = ({ effects, reads }: Observation): (readonly [value: unknown, root: string])[] => [
+/** The stored rows and the read responses of a run, each with its table or operation. */
+export const partsOf = ({ effects, reads }: Observation): (readonly [value: unknown, root: string])[] => [
   ...effects.map(({ row, table }) => [row, table] as const),
   ...reads.map(({ body, request }) => [body, request.f] as const),
 ];

@@ -19,6 +19,36 @@ async function vote({ read, swap }: Handling, isRacy: boolean, fields: Record<st
   }
 }
 
+describe.each([
+  ["seconds", 0.001],
+  ["milliseconds", 1],
+  ["microseconds", 1000],
+])("the race search with a duration in %s", (_, perMs) => {
+  const timed = (isRacy: boolean, place: "new row" | "same row"): Routes => ({
+    [SETUP]: setup,
+    async "POST /a"(handling) {
+      const startMs = handling.nowMs();
+      await vote(handling, isRacy);
+      const took = (handling.nowMs() - startMs) * perMs;
+      await (place === "new row"
+        ? handling.insert("visits", { took })
+        : handling.swap("pages", {}, { took }));
+    },
+    "GET /a": listing("pages", "visits"),
+  });
+
+  test.each(["new row", "same row"] as const)("does not report one in the %s as a race", async (place) => {
+    expect(await causesOf(timed(false, place))).toEqual([]);
+  });
+
+  test.each(["new row", "same row"] as const)(
+    "still finds a lost update next to one in the %s",
+    async (place) => {
+      expect(await causesOf(timed(true, place))).toEqual(["lost-update: pages.votes"]);
+    },
+  );
+});
+
 describe("the race search with random values", () => {
   const SEEDS = [1, 2, 3, 4, 5, 6];
   function chooser(seed: number) {

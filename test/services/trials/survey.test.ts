@@ -4,11 +4,12 @@ import { Survey } from "../../../sim/services/trials/survey.ts";
 import { TrialRunner } from "../../../sim/services/trials/trial-runner.ts";
 import { LOG_IN, type RequestSource } from "../../../sim/services/workloads/request-source.ts";
 import { defined } from "../../support/defined.ts";
-import { catalogOf, listing, type Routes, scriptedSite, sourceOf } from "./scripted-site.ts";
+import { catalogOf, listing, type Routes, scriptedSite, SETUP, sourceOf } from "./scripted-site.ts";
 
 async function surveyed(routes: Routes, source = sourceOf(routes), userCount = 1) {
   const runner = await TrialRunner.open(scriptedSite(routes), 0);
   const survey = new Survey(runner, (table) => table === "ignored");
+  if (SETUP in routes) await runner.keep(survey.planned({ f: SETUP, key: "k1", input: null }, true));
   const refused = await survey.survey(
     source.operations.map((f) => [source, f] as const),
     userCount,
@@ -115,6 +116,28 @@ describe("probing each route before a search", () => {
     expect(
       survey.operations.filter(({ isRemembered }) => isRemembered).map(({ request }) => request.f),
     ).toEqual(["POST /shown", "POST /once"]);
+  });
+
+  test("does not take a field that a read updates without waiting for state in memory", async () => {
+    let readCount = 0;
+    const routes: Routes = {
+      [SETUP]: ({ write }) => write({ users: { id: 1, lastRoute: "none" } }),
+      async "GET /a"({ read, write, memory }) {
+        const visit = (): Promise<void> => write({ users: { id: 1, lastRoute: "GET /a" } });
+        // The first reads see their own update, and later ones get ahead of it.
+        const isAhead = ++readCount > 4;
+        if (!isAhead) await visit();
+        const [user] = await read("users");
+        if (isAhead) await visit();
+        return { lastRoute: user?.["lastRoute"] ?? null, name: memory.get("shown") ?? null };
+      },
+      "POST /stored": ({ read, write }) => read("users").then(() => write({ users: { id: 2 } })),
+      "POST /shown": ({ read, memory }) => read("users").then(() => void memory.set("shown", "yes")),
+    };
+    const { survey } = await surveyed(routes);
+    expect(
+      survey.operations.filter(({ isRemembered }) => isRemembered).map(({ request }) => request.f),
+    ).toEqual(["POST /shown"]);
   });
 
   test.each([

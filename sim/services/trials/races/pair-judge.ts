@@ -1,9 +1,11 @@
 /** Checks the races of one request pair. More control runs are made only while a race is unexplained, since most match the first. */
+import { isDistinctive } from "../aliases.ts";
 import { answersOf, inSequence, type Observation, statusesOf } from "../observation.ts";
 import { type Outcome, valuesIn, withReadsAsState } from "../outcome.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { Controls, LimitCounts } from "./controls.ts";
 import { type Difference, differencesOf, placeOf, placesIn } from "./differences.ts";
+import { withLongerPause } from "./durations.ts";
 import { ExpiringKeys } from "./expiring-keys.ts";
 import { countToLimit } from "./limits.ts";
 import { isSound, type PairRuns } from "./pair-runs.ts";
@@ -17,7 +19,7 @@ const SHORT_PAUSE_MS = 400;
 
 /**
  * How often to rerun the sequential orders, in total, before trusting a difference. A real race is repeatable and needs few
- * reruns. `max` applies if the race does not repeat, or if an order can end in several states.
+ * reruns. `max` applies if the race does not repeat, or if `mayBeDrawn`.
  */
 const RERUNS = { ifRepeated: 6, max: 32 };
 const RACE_RERUNS = 2;
@@ -40,6 +42,17 @@ function chanceNameOf(suspect: Suspect | null): string | null {
   return "difference" in verdict ? `${verdict.kind} ${placeOf(verdict.difference)}` : null;
 }
 
+/** Whether a sequential order might end like the race too: it can end in several states, or it writes a random value there. */
+function mayBeDrawn({ verdict, controls }: Suspect, orderCount: number): boolean {
+  if (controls.orders.length > orderCount) return true;
+  // A long value, such as an old token, is never drawn again by chance.
+  return (
+    "difference" in verdict &&
+    verdict.difference.expected.includes("new") &&
+    !isDistinctive(verdict.difference.got)
+  );
+}
+
 export class PairJudge {
   readonly failures: Suspect[] = [];
   private readonly context: TrialContext;
@@ -57,6 +70,8 @@ export class PairJudge {
   private reruns: { readonly name: string; readonly first: Observation; readonly again: Observation }[] = [];
   /** The suspected races that reruns did not explain as randomness, keyed by `chanceNameOf`. */
   private readonly unexplained = new Set<string>();
+  /** The races that showed the same damage with a longer pause, which counts as one of their reruns. */
+  private readonly repeatedOnce = new Set<Observation>();
 
   constructor(context: TrialContext, runs: PairRuns) {
     this.context = context;
@@ -97,13 +112,13 @@ export class PairJudge {
   private async withoutChance(race: Observation, first: Suspect | null): Promise<Suspect | null> {
     const names = orderNamesFor(race);
     const unrepeated = new Set<string>();
-    let suspect = first;
+    let suspect = await this.withoutDurations(race, first);
     for (let name = chanceNameOf(suspect); name !== null && !this.unexplained.has(name);) {
       const { length } = this.reruns.filter((each) => names.includes(each.name));
       if (length >= RERUNS.ifRepeated && !unrepeated.has(name) && !(await this.repeats(race, name)))
         unrepeated.add(name);
-      const hasOtherStates = (suspect as Suspect).controls.orders.length > names.length;
-      const isEnough = length >= (unrepeated.has(name) || hasOtherStates ? RERUNS.max : RERUNS.ifRepeated);
+      const needsMany = unrepeated.has(name) || mayBeDrawn(suspect as Suspect, names.length);
+      const isEnough = length >= (needsMany ? RERUNS.max : RERUNS.ifRepeated);
       if (isEnough || !(await this.rerun(names[length % names.length] as string))) this.unexplained.add(name);
       suspect = await this.judgeFully(race, this.runs.sequences);
       name = chanceNameOf(suspect);
@@ -111,8 +126,20 @@ export class PairJudge {
     return suspect;
   }
 
-  private async repeats({ order }: Observation, name: string): Promise<boolean> {
-    for (let count = 0; count < RACE_RERUNS; count++) {
+  /** Repeats the race with a longer pause, to rule out fields that hold a duration. @returns what is still wrong with the race */
+  private async withoutDurations(race: Observation, suspect: Suspect | null): Promise<Suspect | null> {
+    const [name, order] = [chanceNameOf(suspect), withLongerPause(race.order)];
+    if (name === null || order === null || this.unexplained.has(name)) return suspect;
+    const longer = await this.runs.observe(order);
+    if (!longer.isAsOrdered || chanceNameOf(this.judge(longer)) !== name) return suspect;
+    this.repeatedOnce.add(race);
+    this.random.learnDurations(race, longer);
+    return this.judgeFully(race, this.runs.sequences);
+  }
+
+  private async repeats(race: Observation, name: string): Promise<boolean> {
+    const { order } = race;
+    for (let count = Number(this.repeatedOnce.has(race)); count < RACE_RERUNS; count++) {
       const again = await this.runs.observe(order);
       if (!again.isAsOrdered || chanceNameOf(this.judge(again)) !== name) return false;
     }

@@ -1,7 +1,7 @@
 /**
  * Tracks fields that a service picks at random from a few values, such as one of three colors. Two runs often pick the same
  * value, so `Variation` takes it for a constant. A field counts as random only for the pair, and the row or read, in which it was
- * seen to vary.
+ * seen to vary. Durations are masked in the same way.
  */
 import type { Observation } from "../observation.ts";
 import type { IsRandom, Outcome, Variation } from "../outcome.ts";
@@ -12,6 +12,7 @@ import {
   fieldDifferences,
   GENERATED,
 } from "./differences.ts";
+import { durationsIn } from "./durations.ts";
 
 const nameOf = (table: string, key: string, field: string | null): string => `${table}\n${key}\n${field}`;
 
@@ -22,6 +23,8 @@ export class RandomFields {
   private readonly variation: Variation;
   /** For each field with random values, whether null is one of them. If not, a null there indicates a missing write. */
   private readonly mayBeNull = new Map<string, boolean>();
+  /** The paths of the fields that hold a duration. */
+  private readonly durations = new Set<string>();
 
   constructor(variation: Variation) {
     this.variation = variation;
@@ -43,7 +46,14 @@ export class RandomFields {
     }
   }
 
+  /** @param longer the same race with a longer pause */
+  learnDurations(race: Observation, longer: Observation): void {
+    for (const path of durationsIn(race, longer)) this.durations.add(path);
+  }
+
   private readonly isRandom: IsRandom = (table, key, field, value) => {
+    if (value !== null && [`${table}.${field}`, table + field].some((path) => this.durations.has(path)))
+      return true;
     const mayBeNull = this.mayBeNull.get(nameOf(table, key, field));
     return mayBeNull !== undefined && (value !== null || mayBeNull);
   };
