@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { findingCommand } from "../../../sim/campaign/report/campaign/cases.ts";
+import { listedWarnings } from "../../../sim/campaign/report/campaign/check-warnings.ts";
 import { type CampaignDocument, documentFindings } from "../../../sim/campaign/search/document/document.ts";
 import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
@@ -28,5 +29,19 @@ test("a finding's replay command uses --seed if a route was skipped for always f
   const findings = findingsAfterSkipping("it never succeeded");
   expect(findings.map((finding) => findingCommand(finding, "races"))).toEqual([
     expect.stringMatching(/^npx cache-sim replay races .*--seed 3$/),
+  ]);
+});
+
+test.each([
+  [UNSURVEYED, "npx cache-sim run races --system ./shop.sim.ts"],
+  ["it never succeeded", "npx cache-sim replay races --system ./shop.sim.ts --seed 3"],
+])("a warning of a search that skipped a route (%s) suggests `%s`", (why, command) => {
+  const warnings = [{ name: "race-warning", shape: ["x"], seedCount: 1, seed: 3, example: "a possible bug" }];
+  const tally = { ...emptyTally, warnings, races: { pairs: 4, skipped: [{ request: "POST /orders", why }] } };
+  const rows = [
+    { scenario: "races", file: "races", policy: "./shop.sim.ts", system: "./shop.sim.ts", tally },
+  ];
+  expect(listedWarnings({ rows } as unknown as CampaignDocument).map(({ replay }) => replay)).toEqual([
+    command,
   ]);
 });

@@ -1,7 +1,7 @@
 /** Reports the warnings from the built-in checks on programs. Each distinct warning is listed once, with its replay command. */
-import type { CampaignDocument, ListedWarning } from "../../search/document/document.ts";
+import { type CampaignDocument, isSurveyCut, type ListedWarning } from "../../search/document/document.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
-import { replayCommand, overrideFlags } from "../text/command-line.ts";
+import { commandLine, replayCommand, overrideFlags, subjectFlags } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -23,7 +23,9 @@ export function listedWarnings({
     for (const { name, shape, seed, seedCount, example: summary } of tally.warnings ?? []) {
       const identity = JSON.stringify([policy, name, shape]);
       const twice = name === SERVER_NONDETERMINISM ? ["--twice"] : [];
-      const replay = replayCommand(file, row, seed, [...overrideFlags(row), ...twice]);
+      const replay = isSurveyCut(row)
+        ? commandLine(["npx", "cache-sim", "run", scenario, ...subjectFlags(row)])
+        : replayCommand(file, row, seed, [...overrideFlags(row), ...twice]);
       const first = listed.get(identity) ?? { name, policy, summary, seedCount: 0, scenario, seed, replay };
       listed.set(identity, { ...first, seedCount: first.seedCount + seedCount });
     }

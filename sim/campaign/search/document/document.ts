@@ -260,11 +260,12 @@ export function documentFindings({ rows, campaign, diagnoses }: CampaignDocument
     const diagnosis = diagnosisOf(diagnoses, finding);
     return diagnosis === undefined ? finding : { ...finding, diagnosis };
   });
-  const isSurveyCut = rows.some(({ tally }) =>
-    trialCountsOf(tally)?.skipped?.some(({ why }) => why === UNSURVEYED),
-  );
-  return [...untestedFindings(rows), ...(isSurveyCut ? withSavedPlans(diagnosed) : diagnosed)];
+  return [...untestedFindings(rows), ...(rows.some(isSurveyCut) ? withSavedPlans(diagnosed) : diagnosed)];
 }
+
+/** Whether the time budget left routes out. A seed of such a row names another pair of requests in the next command. */
+export const isSurveyCut = ({ tally }: DocumentRow): boolean =>
+  trialCountsOf(tally)?.skipped?.some(({ why }) => why === UNSURVEYED) === true;
 
 function withSavedPlans(findings: readonly Finding[]): Finding[] {
   const groups = groupFindings(findings.filter(({ isExpected }) => !isExpected));
