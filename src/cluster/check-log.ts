@@ -4,14 +4,14 @@ import type { IncarnationState } from "../storage/wal/log-format.ts";
 import { logReportsFor } from "./cluster-identity.ts";
 import { createRejectionCheck, differenceOf, otherOptions } from "./compatibility.ts";
 import { type Discovery, noticeWhileSeeking, PATIENCE_MS, type SeekingOptions } from "./discovery.ts";
-import { judgeLog, type OwnLog, respondentsOf } from "./log-verdict.ts";
+import { judgeLog, respondentsOf } from "./log-verdict.ts";
 import { ProblemError } from "./problems.ts";
 import { abandonmentOf, recoveriesAmong } from "./recovery.ts";
 
 /** A peer that does not respond within this time does not delay the start any further. */
 const RESPONSE_MS = 1000;
 
-interface CheckedLog extends Pick<OwnLog, "isBestEffort"> {
+interface CheckedLog {
   readonly life: IncarnationState;
   readonly configuration: Configuration;
   readonly isDamaged: boolean;
@@ -22,8 +22,8 @@ interface CheckedLog extends Pick<OwnLog, "isBestEffort"> {
  * another cluster, and the signal's reason if the start is aborted.
  */
 export function createLogCheck(options: SeekingOptions, found: CheckedLog): () => Discovery | null {
-  const { clock, self, terms, zone, neighbours, onProblem } = options;
-  const { life, configuration, isDamaged, isBestEffort } = found;
+  const { clock, self, terms, zone, neighbours, isBestEffort, onProblem } = options;
+  const { life, configuration, isDamaged } = found;
   const clusterId = life.cluster?.id ?? null;
   if (options.recovery.own?.leftClusterId === clusterId) throw interruptedRecovery();
   const position = isDamaged

@@ -2,13 +2,13 @@
  * Keeps the cluster's identity, and what this node knows of its own and its peers' write-ahead logs. `log-verdict.ts` uses both to
  * recognize a foreign or outdated log. See `docs/decisions/0081-cluster-identity.md`.
  */
-import type { Clock } from "@phyxius/clock";
 import { type Configuration, includes, nodesOf } from "../base/configuration.ts";
 import type { CacheNode } from "../node/cache-node.ts";
 import type { ClusterStamp } from "../storage/wal/log-format.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
-import type { Neighbour, Neighbours } from "./neighbours.ts";
+import type { Neighbour } from "./neighbours.ts";
 import type { LogPosition, LogReport, NodeIncarnation, Notice } from "./notice.ts";
+import type { MemberContext } from "./member-context.ts";
 
 /** While records are being written, the log position advances at this interval. */
 const ADVANCE_MS = 400;
@@ -51,13 +51,6 @@ function updatedPeers(
   });
 }
 
-interface IdentityOptions {
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly self: NodeIncarnation;
-  readonly neighbours: Neighbours;
-}
-
 export interface IdentityKeeper {
   /** The cluster id and log positions to store in the write-ahead log, or undefined while the cluster has no id. */
   readonly stamp: () => ClusterStamp | undefined;
@@ -66,7 +59,7 @@ export interface IdentityKeeper {
 }
 
 /** @param found the cluster id and log positions that this node found in its write-ahead log at startup */
-export function createIdentityKeeper(options: IdentityOptions, found?: ClusterStamp): IdentityKeeper {
+export function createIdentityKeeper(options: MemberContext, found?: ClusterStamp): IdentityKeeper {
   const { clock, neighbours } = options;
   const firstId = neighbours.clusterId();
   let stamp = found ?? (firstId === null ? undefined : { id: firstId, sequence: 0, peers: [] });
@@ -116,7 +109,7 @@ export function createIdentityKeeper(options: IdentityOptions, found?: ClusterSt
  * gets two ids.
  */
 function identityAfterUpgrade(
-  { self, random, neighbours }: IdentityOptions,
+  { self, random, neighbours }: MemberContext,
   { epoch, members, previous }: Configuration,
 ): string | null {
   const reported = [...neighbours.linked()].flatMap(([name, { notice }]) =>

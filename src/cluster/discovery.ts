@@ -1,15 +1,11 @@
-import type { Clock } from "@phyxius/clock";
 import { type Configuration, firstConfiguration, nodesOf } from "../base/configuration.ts";
-import type { PolicyParameters } from "../base/policy-parameters.ts";
 import { type CallStatus, hasSuccessor } from "./calls.ts";
 import { nameOfEndpoint } from "./endpoints.ts";
 import { Founding, type FoundingView } from "./bootstrap.ts";
 import { drawClusterId } from "./cluster-identity.ts";
 import type { LogDefect } from "./log-verdict.ts";
 import type { Mesh } from "./mesh.ts";
-import type { Neighbours } from "./neighbours.ts";
 import type { NodeIncarnation, Notice, Terms } from "./notice.ts";
-import type { Problem } from "./problems.ts";
 import {
   abandonmentOf,
   clusterIdFor,
@@ -20,25 +16,17 @@ import {
 } from "./recovery.ts";
 import type { Steps } from "./steps.ts";
 import { createRejectionCheck, differenceOf, otherOptions } from "./compatibility.ts";
+import type { MemberContext } from "./member-context.ts";
 
 /** How long a waiting node stays quiet before it first reports that it is waiting, and how often it repeats the report. */
 export const PATIENCE_MS = { first: 4000, again: 30_000 };
 
-export interface SeekingOptions {
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly self: NodeIncarnation;
-  readonly zone: string | null;
-  readonly terms: Terms;
-  /** The policy's default parameters. */
-  readonly usualParameters: PolicyParameters;
+export interface SeekingOptions extends MemberContext {
   /** The number of nodes needed to found a cluster. */
   readonly expected: number;
   /** Whether nodes have write-ahead logs, in which case a node that is down may return with its cluster's state. */
   readonly hasJournal: boolean;
-  readonly neighbours: Neighbours;
   readonly recovery: RecoveryState;
-  readonly onProblem: (problem: Problem) => void;
   readonly signal?: AbortSignal | undefined;
 }
 

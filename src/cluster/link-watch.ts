@@ -2,31 +2,20 @@
  * Decides from a node's links whether an operator may stop the next node. If two running members cannot connect to each other, the
  * cluster depends on the members between them. Only authenticated peers are consulted, so a stranger cannot affect the result.
  */
-import type { Clock } from "@phyxius/clock";
-import type { Cache } from "../node/cache.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
-import type { Neighbours } from "./neighbours.ts";
 import type { NodeIncarnation, Notice } from "./notice.ts";
+import type { MemberChangesOptions } from "./member-changes.ts";
 
 /** Peers notice at slightly different times that a member has stopped or returned, so a missing link is tolerated this long. */
 const SETTLE_MS = 3000;
 
-interface LinkWatchOptions {
-  readonly clock: Clock;
-  readonly self: NodeIncarnation;
-  readonly cache: Pick<Cache, "members">;
-  readonly neighbours: Neighbours;
-  /** Whether the policy keeps serving when a majority of the members is gone. */
-  readonly isBestEffort: boolean;
-}
-
 export class LinkWatch {
-  private readonly options: LinkWatchOptions;
+  private readonly options: MemberChangesOptions;
   private readonly startedMs: number;
   /** Since when this node has lacked a link to a running member, or null if it lacks none. */
   private missingSinceMs: number | null = null;
 
-  constructor(options: LinkWatchOptions) {
+  constructor(options: MemberChangesOptions) {
     this.options = options;
     this.startedMs = options.clock.now().monoMs;
   }

@@ -21,8 +21,6 @@ const PATIENCE_MS = 3000;
 
 interface LostMembersOptions extends MemberChangesOptions {
   readonly node: CacheNode;
-  readonly zone: string | null;
-  readonly isBestEffort: boolean;
 }
 
 export interface LostMembers {

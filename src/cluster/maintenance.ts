@@ -5,7 +5,6 @@ import { majorityOf } from "../replication/membership/placement.ts";
 import { StoppedError } from "../base/errors.ts";
 import { sizeOf } from "../base/hooks.ts";
 import type { CacheNode } from "../node/cache-node.ts";
-import type { PolicyParameters } from "../base/policy-parameters.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
 import type { IdentityKeeper } from "./cluster-identity.ts";
 import { type LostMembers, watchLostMembers } from "./lost-members.ts";
@@ -33,9 +32,6 @@ export const POLL_MS = ms(10);
 const ENDED_MAX = 16;
 
 export interface MaintenanceOptions extends MemberChangesOptions {
-  readonly zone: string | null;
-  /** The policy's default parameters. */
-  readonly usualParameters: PolicyParameters;
   readonly founders: readonly NodeIncarnation[];
   readonly node: CacheNode;
   /** The write-ahead log, or null for a node that keeps everything in memory. */
@@ -44,8 +40,6 @@ export interface MaintenanceOptions extends MemberChangesOptions {
   readonly transport: ClusterTransport;
   /** A member that has been unreachable for this long is removed, if enough other members remain. */
   readonly removeAfterMs: number;
-  /** Whether the policy keeps serving when a majority of the members is gone. */
-  readonly isBestEffort: boolean;
   /** After this time, no operation that a node had started can still be in flight. */
   readonly graceMs: number;
 }

@@ -1,25 +1,17 @@
-import { type Clock, ms } from "@phyxius/clock";
+import { ms } from "@phyxius/clock";
 import type { Cache } from "../node/cache.ts";
 import { ConflictingChangeError, messageOf, StoppedError } from "../base/errors.ts";
 import type { MemberChange } from "../base/configuration.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
-import type { Neighbours } from "./neighbours.ts";
-import type { NodeIncarnation, Terms } from "./notice.ts";
-import type { Problem } from "./problems.ts";
+import type { MemberContext } from "./member-context.ts";
 
 /** The deadline for one attempt at a membership change, after which it is retried. */
 const CHANGE_MS = 10_000;
 /** The longest random backoff after an attempt, so that one of several competing nodes gets ahead. */
 const PAUSE_MS = 500;
 
-export interface MemberChangesOptions {
-  readonly clock: Clock;
-  readonly random: () => number;
-  readonly self: NodeIncarnation;
-  readonly terms: Terms;
+export interface MemberChangesOptions extends MemberContext {
   readonly cache: Cache;
-  readonly neighbours: Neighbours;
-  readonly onProblem: (problem: Problem) => void;
 }
 
 export interface MemberChanges {

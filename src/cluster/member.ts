@@ -13,14 +13,13 @@ import { withStorageTrouble } from "./storage-trouble.ts";
 import { openNode, readJournal, requireOwnLog } from "../node/open-cache.ts";
 import type { CacheOptions } from "../node/cache-options.ts";
 import { DEFAULT_LIMITS } from "../base/options.ts";
-import type { PolicyParameters } from "../base/policy-parameters.ts";
 import { invalid, resolveOptions } from "../node/resolve-options.ts";
 import type { Transport } from "../wire/transport/transport.ts";
 import { WIRE_FORMATS } from "../wire/codec.ts";
 import { type ClusterTransport, createClusterTransport } from "./cluster-transport.ts";
 import { handoverTimeout, LEAVE_MS } from "./handing-over.ts";
 import { Neighbours } from "./neighbours.ts";
-import type { NodeIncarnation, Terms } from "./notice.ts";
+import type { NodeIncarnation } from "./notice.ts";
 import { createProblemReport, type Problem } from "./problems.ts";
 import { NO_RECOVERY, RecoveryState } from "./recovery.ts";
 import { RecordMap } from "../base/records/record-map.ts";
@@ -35,6 +34,7 @@ import type { Connection, Endpoint, Listener, Sockets } from "./sockets.ts";
 import { createSteps, type Steps } from "./steps.ts";
 import { Maintenance, POLL_MS } from "./maintenance.ts";
 import { createRejectionCheck } from "./compatibility.ts";
+import type { MemberContext } from "./member-context.ts";
 
 /** The interval between periodic steps while a node looks for a cluster, and while it runs in one. Events also trigger steps. */
 const STEP_MS = { seeking: 50, running: 500 };
@@ -50,29 +50,19 @@ export type MemberCacheOptions = Omit<
   "transport" | "clock" | "members" | "start" | "incarnation" | "replication"
 >;
 
-export interface MemberOptions {
+export interface MemberOptions extends Omit<MemberContext, "self" | "neighbours"> {
   readonly sockets: Sockets;
-  readonly clock: Clock;
-  /** Must be cryptographically secure if the cluster has a secret. */
-  readonly random: () => number;
   readonly cluster: string;
   readonly nameAt: (port: number) => string;
-  readonly zone: string | null;
   readonly secret: Secret;
   readonly listen: Endpoint;
   /** The address at which peers reach this node, if it differs from the source address of its connections. */
   readonly advertise: Endpoint | null;
   readonly members: readonly Endpoint[];
   readonly expected: number;
-  readonly terms: Terms;
-  /** The policy's default parameters. */
-  readonly usualParameters: PolicyParameters;
-  /** Whether the policy keeps serving when a majority of the members is gone. */
-  readonly isBestEffort: boolean;
   readonly removeAfterMs: number;
   readonly clockSkewMsMax: number;
   readonly cache: MemberCacheOptions;
-  readonly onProblem: (problem: Problem) => void;
   readonly signal?: AbortSignal | undefined;
   /** Wraps the transport, so that a simulation can observe the messages between the cache and its peers. */
   readonly watch?: ((transport: Transport) => Transport) | undefined;
@@ -159,6 +149,7 @@ class ClusterMember {
   private readonly self: NodeIncarnation;
   private readonly steps: Steps;
   private readonly neighbours: Neighbours;
+  private readonly context: MemberOptions & MemberContext;
   private readonly notify: (problem: Problem) => void;
   /** The log that was read at startup, until the cache has opened it. Null for a node without a disk. */
   private found: FoundLog | null;
@@ -185,6 +176,13 @@ class ClusterMember {
     const name = options.nameAt(listener.endpoint.port);
     this.self = { name, life: createNextIncarnation(name, clock)(0) };
     this.neighbours = this.connectToPeers();
+    this.context = {
+      ...options,
+      clock,
+      self: this.self,
+      neighbours: this.neighbours,
+      onProblem: this.report,
+    };
   }
 
   accept(connection: Connection): void {
@@ -197,7 +195,7 @@ class ClusterMember {
   }
 
   async openCache(discovery: Discovery): Promise<Running> {
-    const { options, clock, self, neighbours } = this;
+    const { options, self, neighbours } = this;
     const { configuration, founders, isFirst, clusterId, defect } = discovery;
     const marking = this.recovery.enter(clusterId, neighbours.linked(), clusterId === neighbours.clusterId());
     neighbours.identify(clusterId);
@@ -209,10 +207,7 @@ class ClusterMember {
     if (discard !== undefined && this.found?.status === "damaged") await options.cache.disk?.keepDamaged?.();
     if (discard !== undefined) this.found = emptyLog();
     const { found } = this;
-    const identity = createIdentityKeeper(
-      { clock, random: options.random, self, neighbours },
-      found?.life?.cluster,
-    );
+    const identity = createIdentityKeeper(this.context, found?.life?.cluster);
     const others = nodesOf(configuration).filter((node) => node !== self.name);
     const transport = (this.transport = createClusterTransport(self.name, others, neighbours.mesh));
     const given: CacheOptions = {
@@ -238,18 +233,14 @@ class ClusterMember {
     opened.node.emit({ type: "cache.cluster.joined", operation: null, members, isFounder: isFirst });
     const cache = cacheOf(PARTS, opened.node, opened.resolved);
     const maintenance = new Maintenance({
-      ...options,
-      clock,
-      self,
+      ...this.context,
       founders,
       cache,
       node: opened.node,
       log: opened.log,
       identity,
-      neighbours,
       transport,
       graceMs: opened.resolved.timing.graceMs,
-      onProblem: this.report,
     });
     return { cache, node: opened.node, maintenance };
   }
@@ -365,14 +356,14 @@ class ClusterMember {
   }
 
   private createSearch(): () => Discovery | null {
-    const { options, clock, self, neighbours, recovery, found, report: onProblem } = this;
-    const seeking = { ...options, clock, self, hasJournal: found !== null, neighbours, recovery, onProblem };
+    const { self, recovery, found } = this;
+    const seeking = { ...this.context, hasJournal: found !== null, recovery };
     const life = found?.life ?? null;
     if (life === null || life.membership === null) return createSeeking(seeking);
     requireOwnLog(life, self.name);
     const { configuration } = life.membership;
     const isDamaged = found?.status === "damaged";
-    return createLogCheck(seeking, { life, configuration, isDamaged, isBestEffort: options.isBestEffort });
+    return createLogCheck(seeking, { life, configuration, isDamaged });
   }
 }
 

@@ -1,29 +1,21 @@
-import type { LoggedState } from "../storage/wal/durable-state.ts";
 import type { ClusterStamp } from "../storage/wal/log-format.ts";
-import type { PromiseLog } from "../storage/wal/promise-log.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
-import type { VoteLog } from "../storage/wal/vote-log.ts";
 import { countDisk, withDiskProblem } from "../base/observe/counting.ts";
 import type { PolicyKit } from "../replication/policy-kit.ts";
-import type { Rpc } from "../wire/transport/rpc.ts";
 import { purposeOf } from "./append-purpose.ts";
-import type { Knowledge } from "./knowledge.ts";
 import { recordsOf } from "../base/state.ts";
+import type { PolicyStorage } from "./kit.ts";
+import type { Steps } from "../base/steps.ts";
 
-/**
- * Connects the write-ahead log to the running node, which supplies the data for rewrites and receives disk events.
- * @returns a function that stops the log writes triggered by the node's state changes
- */
+/** Connects the write-ahead log to the running node, which supplies the data for rewrites and receives disk events. */
 export function attachLog(
   log: RecordLog,
-  { self, state, catchUp, incarnations, membership, steps }: Knowledge,
-  rpc: Pick<Rpc, "incarnation">,
-  promises: PromiseLog,
-  votes: VoteLog,
-  durable: LoggedState,
-  { emit, failStop }: Pick<PolicyKit, "emit" | "failStop">,
+  { self, state, catchUp, incarnations, membership, rpc, emit, failStop, onStop }: PolicyKit,
+  { promises, votes, durable }: PolicyStorage,
+  steps: Steps,
   clusterStamp?: () => ClusterStamp | undefined,
-): () => void {
+): void {
+  if (votes === null) return;
   let promisedUpTo = 0;
   /**
    * Returns the highest Paxos promise to persist, which never decreases. Promises copied from peers are included if they exceed
@@ -85,8 +77,8 @@ export function attachLog(
   const stopWatching = state.watch(({ from, to }) => {
     if (from.catchUp.isDone !== to.catchUp.isDone) log.keepLife(() => {});
   });
-  return () => {
+  onStop(() => {
     stopWatching();
     votes.stop();
-  };
+  });
 }

@@ -59,13 +59,7 @@ function reportIfDiscarding(kit: BackgroundKit, next: Configuration): void {
   reportDiscard(kit, { reason: "fenced", records, detail });
 }
 
-/** Returns a function that starts or stops excluding absent nodes, as needed. Call it in every repair round. */
-export function createFencing(kit: BackgroundKit, parts: FencingParts): () => void {
-  const fencing = new Fencing(kit, parts);
-  return () => fencing.tend();
-}
-
-class Fencing {
+export class Fencing {
   private readonly kit: BackgroundKit;
   private readonly parts: FencingParts;
   private readonly absentMax: number;
@@ -104,6 +98,7 @@ class Fencing {
     });
   }
 
+  /** Starts or stops excluding absent nodes, as needed. Call it in every repair round. */
   tend(): void {
     const group = this.parts.fence.group();
     if (this.isRunning) return;

@@ -1,18 +1,10 @@
 /** The parts of a node that the simulator may inspect at any time, without side effects. */
 import type { Insight } from "../base/witness.ts";
 import type { NearCopies } from "../replication/near/near-copies.ts";
-import type { Rpc } from "../wire/transport/rpc.ts";
-import type { Knowledge } from "./knowledge.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
 
-interface InspectedParts {
-  readonly knowledge: Knowledge;
-  readonly rpc: Rpc;
-  readonly near: NearCopies | null;
-  readonly isRetired: () => boolean;
-}
-
-export function inspect({ knowledge, rpc, near, isRetired }: InspectedParts): Insight {
-  const { membership, store, catchUp } = knowledge;
+export function inspect(kit: PolicyKit, near: NearCopies | null, isRetired: () => boolean): Insight {
+  const { membership, store, catchUp, rpc } = kit;
   return {
     voteOn(key) {
       if (isRetired() || !catchUp.mayVote(key)) return null;

@@ -1,22 +1,18 @@
-import { NO_HOOKS, sizeOf } from "../base/hooks.ts";
+import { sizeOf } from "../base/hooks.ts";
 import type { Atom } from "@phyxius/atom";
-import type { createStore, Store } from "../storage/store/store.ts";
+import type { Store } from "../storage/store/store.ts";
 import { Fence } from "../replication/membership/fence.ts";
-import type { createHandover, HandoverWatch } from "../replication/membership/handover.ts";
-import type { createIncarnations, Incarnations } from "../replication/membership/incarnations.ts";
-import type { createMembership, Membership } from "../replication/membership/membership.ts";
-import type { CacheOptions } from "./cache-options.ts";
-import type { ResolvedOptions } from "./resolve-options.ts";
-import type { Policy } from "../policies/policy.ts";
-import type { CatchUpWatch, createCatchUp } from "../replication/quorum/catch-up.ts";
-import type { createSharedRecords, SharedRecords } from "../replication/quorum/shared-records.ts";
-import type { createSharedTrees, SharedTrees } from "../replication/quorum/shared-trees.ts";
+import type { HandoverWatch } from "../replication/membership/handover.ts";
+import type { Incarnations } from "../replication/membership/incarnations.ts";
+import type { Membership } from "../replication/membership/membership.ts";
+import type { CatchUpWatch } from "../replication/quorum/catch-up.ts";
+import type { SharedRecords } from "../replication/quorum/shared-records.ts";
+import type { SharedTrees } from "../replication/quorum/shared-trees.ts";
 import { type CacheState, recordsOf } from "../base/state.ts";
-import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
 import { trackPeers } from "./track-peers.ts";
 import { Steps } from "../base/steps.ts";
-import type { CacheRecord } from "../base/record.ts";
 import { createKeyCounts, type KeyCounts } from "../replication/key-counts.ts";
+import type { NodeContext } from "./context.ts";
 
 /** An expired value is freed only after this delay, so that slow reads and readers with a lagging clock still find it. */
 const FREE_AFTER_MS = 1000;
@@ -42,35 +38,10 @@ export interface Knowledge {
   readonly handover: HandoverWatch;
 }
 
-export interface KnowledgeParts {
-  readonly createMembership: typeof createMembership;
-  readonly createSharedTrees: typeof createSharedTrees;
-  readonly createSharedRecords: typeof createSharedRecords;
-  readonly createStore: typeof createStore;
-  readonly createIncarnations: typeof createIncarnations;
-  readonly createCatchUp: typeof createCatchUp;
-  readonly createHandover: typeof createHandover;
-}
-
-/** @param onChange called whenever a key's record is added, replaced or removed, before any other node can learn of it */
-export function createKnowledge(
-  parts: KnowledgeParts,
-  state: Atom<CacheState>,
-  policy: Policy,
-  { transport, clock, eviction, hooks = NO_HOOKS }: CacheOptions,
-  {
-    replication,
-    incarnation,
-    mustCatchUp,
-    parameters,
-    limits,
-    timing,
-    heapBytesMax,
-    clockSkewMs,
-  }: ResolvedOptions,
-  ttl: TtlClock,
-  onChange: (before: CacheRecord | undefined, after: CacheRecord | undefined) => void,
-): Knowledge {
+export function createKnowledge(context: NodeContext): Knowledge {
+  const { parts, state, policy, clock, ttl, hooks, log, cycles, resolved } = context;
+  const { transport, eviction } = context.options;
+  const { replication, incarnation, mustCatchUp, parameters, limits, timing } = resolved;
   const { self, peers } = transport;
   const { hasFixedOwners } = policy;
   const steps = new Steps(clock, sizeOf(hooks, "recordsPerStep"));
@@ -94,13 +65,14 @@ export function createKnowledge(
     stubsMax: limits.stubsMax,
     graceMs: hasFixedOwners ? null : timing.graceMs,
     eviction,
-    heapBytesMax,
+    heapBytesMax: resolved.heapBytesMax,
     heapBytesPerKey: policy.heapBytesPerKey,
-    freeAfterMs: FREE_AFTER_MS + clockSkewMs,
+    freeAfterMs: FREE_AFTER_MS + resolved.clockSkewMs,
     onChange(changes, before, after) {
       trees.note(changes, before, after);
       counts.note(changes, before, after);
-      for (const { held, record } of changes) onChange(held, record);
+      // The listeners see every added, replaced or removed record before any other node can learn of it.
+      for (const { held, record } of changes) cycles.onRecordChange.get()(held, record);
     },
   });
   recordsOf(state).meter(hooks.onWork);
@@ -113,6 +85,8 @@ export function createKnowledge(
   const catchUp = parts.createCatchUp(self, state, membership, incarnations, catchUpPeers);
   const quorums = policy.handover?.(replication, parameters);
   const handover = parts.createHandover(self, state, membership, catchUp, quorums);
+  const isFirstStart = !mustCatchUp && (log === null || incarnation === 1);
+  if (isFirstStart) catchUp.begin(true);
   return {
     self,
     incarnation,

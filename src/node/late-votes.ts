@@ -1,10 +1,7 @@
-import type { Clock } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../base/hooks.ts";
-import type { Incarnations } from "../replication/membership/incarnations.ts";
-import type { Membership } from "../replication/membership/membership.ts";
-import type { CatchUpWatch } from "../replication/quorum/catch-up.ts";
 import { isQuestion, type ReplyMessage, type RequestMessage } from "../base/messages.ts";
 import type { RequestDispatcher } from "./dispatch.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
 
 export interface LateVotes {
   readonly answer: RequestDispatcher;
@@ -12,17 +9,15 @@ export interface LateVotes {
   readonly settle: () => void;
 }
 
-export interface LateVotesOptions {
-  readonly clock: Clock;
-  readonly membership: Membership;
-  readonly incarnations: Incarnations;
-  readonly catchUp: CatchUpWatch;
+export interface LateVotesOptions extends Pick<
+  PolicyKit,
+  "clock" | "membership" | "incarnations" | "catchUp" | "reply"
+> {
   readonly answer: RequestDispatcher;
   /** Whether the node does not yet know if it has lost data in a restart. */
   readonly isOpen: boolean;
   /** How long a deferred request is kept. By then its sender has retried it. */
   readonly patienceMs: number;
-  readonly reply: (to: string, reply: ReplyMessage) => void;
   /** Called when a request is deferred because this node may not vote yet. */
   readonly onAwaited: () => void;
   readonly hooks: Pick<Hooks, "sizes" | "holds">;

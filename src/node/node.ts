@@ -33,7 +33,7 @@ import { attachLog } from "./attach-log.ts";
 import { createAudit } from "./audit.ts";
 import type { CacheNode } from "./cache-node.ts";
 import type { CacheOptions } from "./cache-options.ts";
-import { Cycles, type NodeContext, type RecordListener } from "./context.ts";
+import { Cycles, type NodeContext } from "./context.ts";
 import { dropAll, type DropAll } from "./drop-all.ts";
 import { promisesOf } from "./guarantees.ts";
 import { inspect } from "./inspect.ts";
@@ -79,7 +79,7 @@ export function createNode(
   const cycles = new Cycles();
   const context = createContext(options, resolved, recovered, parts, cycles);
   const recoveredValueCount = recordsOf(context.state).valueCount;
-  const knowledge = openKnowledge(context);
+  const knowledge = createKnowledge(context);
   const watches = createPeerWatches(context, knowledge);
 
   // Create the access to peers and to the disk, and the parts that react to changes in the store.
@@ -101,7 +101,7 @@ export function createNode(
   const kit = createKit(context, knowledge, messaging, listeners, replication, operations, storage);
   // Connect the write-ahead log before the policy starts, because the policy's `create` may already write, and the log then needs
   // the node's state.
-  if (recovered !== null) connectLog(recovered, knowledge, operations, storage, kit);
+  if (recovered !== null) attachLog(recovered.log, kit, storage, knowledge.steps, recovered.clusterStamp);
   const policyNode = startPolicy(context, kit);
   cycles.policyNode.bind(policyNode);
 
@@ -109,14 +109,16 @@ export function createNode(
   const protocols = createProtocols(context, knowledge, replication, operations, kit, policyNode);
   const dispatcher = createDispatcher(context, knowledge, listeners, replication, kit, policyNode, protocols);
   cycles.dispatch.bind(dispatcher.dispatch);
-  const arrival = createJoinProtocol(context, knowledge, messaging, replication);
+  // The join protocol decides when a node that started without its data may vote.
+  const arrival = parts.followOwnIncarnation(kit, { ...context, pulls: replication.pulls });
   cycles.arrival.bind(arrival);
 
   // All circular dependencies between the parts are now resolved, so the node can start its background work.
   const background = startProcesses(context, replication, kit, protocols, arrival);
   registerCleanup(knowledge, listeners, operations, kit, arrival, background);
   exchangeClocks(context, knowledge, messaging);
-  exposeToSimulator(context, knowledge, messaging, listeners, dispatcher);
+  // Let the simulator inspect the node's state. This does nothing in production, where `hooks.witness` is unset.
+  context.hooks.witness?.meet(inspect(kit, listeners.near, dispatcher.isRetired));
   followMembership(context, knowledge, listeners, kit.hints);
   reportMoves(knowledge, context.log, context.audit.emit);
   logStartupEvictions(knowledge, messaging, recoveredValueCount);
@@ -163,15 +165,6 @@ function createContext(
     changes,
     cycles,
   };
-}
-
-function openKnowledge(context: NodeContext): Knowledge {
-  const { options, resolved, parts, policy, log, state, ttl, cycles } = context;
-  const onChange: RecordListener = (before, after) => cycles.onRecordChange.get()(before, after);
-  const knowledge = createKnowledge(parts, state, policy, options, resolved, ttl, onChange);
-  const isFirstStart = !resolved.mustCatchUp && (log === null || resolved.incarnation === 1);
-  if (isFirstStart) knowledge.catchUp.begin(true);
-  return knowledge;
 }
 
 function startOperations(context: NodeContext, { self, membership, catchUp }: Knowledge): Operations {
@@ -232,29 +225,6 @@ function startPolicy({ parts, policy, log }: NodeContext, kit: NodeKit): PolicyN
   }
 }
 
-/** The join protocol decides when a node that started without its data may vote. */
-function createJoinProtocol(
-  context: NodeContext,
-  knowledge: Knowledge,
-  { rpc }: Messaging,
-  { pulls }: Replication,
-): Arrival {
-  const { resolved, parts, policy, clock, ttl, log, hooks } = context;
-  const { emit } = context.audit;
-  return parts.followOwnIncarnation({
-    clock,
-    ttl,
-    resolved,
-    knowledge,
-    rpc,
-    pulls,
-    log,
-    hooks,
-    policy,
-    emit,
-  });
-}
-
 function startProcesses(
   { parts, policy }: NodeContext,
   { pulls, pullHost }: Replication,
@@ -285,17 +255,6 @@ function registerCleanup(
   operations.onEnd(() => near?.stop());
 }
 
-/** Lets the simulator inspect the node's state. This does nothing in production, where `hooks.witness` is unset. */
-function exposeToSimulator(
-  { hooks }: NodeContext,
-  knowledge: Knowledge,
-  { rpc }: Messaging,
-  { near }: StoreListeners,
-  { isRetired }: Dispatcher,
-): void {
-  hooks.witness?.meet(inspect({ knowledge, rpc, near, isRetired }));
-}
-
 /** Logs the evictions made at startup, when the store dropped recovered values over its limits before the eviction log existed. */
 function logStartupEvictions(
   { state, store }: Knowledge,
@@ -304,18 +263,6 @@ function logStartupEvictions(
 ): void {
   if (evictions === undefined || recordsOf(state).valueCount >= recoveredValueCount) return;
   for (const record of recordsOf(state).values()) if (store.isStub(record)) evictions.add(record);
-}
-
-/** Attaches the write-ahead log to the running node, which from then on supplies the state and the records that the log writes. */
-function connectLog(
-  { log, clusterStamp }: RecoveredNode,
-  knowledge: Knowledge,
-  operations: Operations,
-  { promises, votes, durable }: PolicyStorage,
-  kit: NodeKit,
-): void {
-  if (votes === null) return;
-  operations.onEnd(attachLog(log, knowledge, kit.rpc, promises, votes, durable, kit, clusterStamp));
 }
 
 interface RunningParts extends Pick<CacheNode, "operations" | "background" | "stop"> {
@@ -334,7 +281,7 @@ function toCacheNode(
   { operations, kit, policyNode, protocols, dispatcher, background, stop }: RunningParts,
 ): CacheNode {
   const { options, policy, clock } = context;
-  const { replication, parameters, limits, timing } = context.resolved;
+  const { replication, parameters, limits } = context.resolved;
   return {
     self: knowledge.self,
     state: context.state,
@@ -365,8 +312,7 @@ function toCacheNode(
     promises: promisesOf(policy.promisesOf?.(parameters, replication) ?? policy.promises, options),
     background,
     dropAll: createDropAll(context, knowledge, messaging, listeners, operations, kit),
-    takeFrom: (peer, onTaken) =>
-      takeAll(pulls, peer, { clock, retryMs: timing.retryMsMax, onStop: operations.onEnd }, onTaken),
+    takeFrom: (peer, onTaken) => takeAll(kit, pulls, peer, onTaken),
     retire: dispatcher.retire,
     stop,
     ...context.audit,

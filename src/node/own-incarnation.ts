@@ -1,17 +1,12 @@
-import type { Clock } from "@phyxius/clock";
 import type { Pulls } from "../replication/repair/pulls.ts";
 import type { RecordLog } from "../storage/wal/record-log.ts";
-import type { Hooks } from "../base/hooks.ts";
 import { Arrival } from "../replication/membership/arrival.ts";
 import { majorityOf } from "../replication/membership/placement.ts";
 import { isGenerationKey } from "../base/key-names.ts";
 import type { ResolvedOptions } from "./resolve-options.ts";
 import type { Policy } from "../policies/policy.ts";
-import type { Rpc } from "../wire/transport/rpc.ts";
-import type { TtlClock } from "../storage/ttl/ttl-clock.ts";
-import type { Knowledge } from "./knowledge.ts";
-import type { CacheEvent } from "../base/observe/events.ts";
 import { reportDiscard } from "./report-discard.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
 
 const DISCARDS = {
   "lost-majority": "too few replicas kept their data to know the latest values, so this node deleted its own",
@@ -32,16 +27,10 @@ const START_OVER_ROUNDS = { blank: 3, partial: 30 };
 const SILENCE_SHARE = 1 / 4;
 
 export interface OwnIncarnationOptions {
-  readonly clock: Clock;
-  readonly ttl: TtlClock;
   readonly resolved: ResolvedOptions;
-  readonly knowledge: Knowledge;
-  readonly rpc: Rpc;
   readonly pulls: Pulls;
   readonly log: RecordLog | null;
-  readonly hooks: Hooks;
   readonly policy: Policy;
-  readonly emit: (event: CacheEvent) => void;
 }
 
 /**
@@ -49,9 +38,9 @@ export interface OwnIncarnationOptions {
  * of it. That happens if its clock was set back, or if it was declared dead during a partition. Peers then ignore the old
  * incarnation, so the node takes a new one and catches up. It keeps its records only if it has a write-ahead log.
  */
-export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
-  const { ttl, resolved, knowledge, rpc, pulls, log, policy, hooks, emit } = options;
-  const { self, state, store, membership, incarnations, catchUp } = knowledge;
+export function followOwnIncarnation(kit: PolicyKit, options: OwnIncarnationOptions): Arrival {
+  const { resolved, pulls, log, policy } = options;
+  const { self, clock, ttl, rpc, hooks, state, store, membership, incarnations, catchUp } = kit;
   const { timing, nextIncarnation, hasForgotten, replication, parameters } = resolved;
   const isBestEffort = policy.handover?.(replication, parameters).isBestEffort === true;
   // Only a policy with background repair may discard records below. Without repair, a node may acknowledge records before it has
@@ -59,7 +48,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const hasRepair = policy.background.includes("repair");
 
   function report(reason: keyof typeof DISCARDS, records: number): void {
-    if (records > 0) reportDiscard({ state, emit }, { reason, records, detail: DISCARDS[reason] });
+    if (records > 0) reportDiscard(kit, { reason, records, detail: DISCARDS[reason] });
   }
 
   function discard(reason: keyof typeof DISCARDS, drop: () => void): void {
@@ -99,7 +88,7 @@ export function followOwnIncarnation(options: OwnIncarnationOptions): Arrival {
   const partialMs = START_OVER_ROUNDS.partial * timing.repairMs;
   const arrival = new Arrival({
     self,
-    clock: options.clock,
+    clock,
     rpc,
     membership,
     incarnations,

@@ -1,4 +1,4 @@
-import { type BackgroundProcesses, PROCESSES } from "../replication/repair/start.ts";
+import { PROCESSES } from "../replication/repair/start.ts";
 import { createInFlight } from "../base/in-flight.ts";
 import { createPulls } from "../replication/repair/pulls.ts";
 import { createWriteAhead } from "../replication/write-ahead.ts";
@@ -34,45 +34,12 @@ import { createLateVotes } from "./late-votes.ts";
 import { watchLosses } from "./losses.ts";
 import { followOwnIncarnation } from "./own-incarnation.ts";
 import { createChangeWatchdog } from "./change-watchdog.ts";
-import type { KnowledgeParts } from "./knowledge.ts";
 
 /**
  * The factory for each part of a node. They are called once at startup, so replacing one costs nothing afterwards. Tests replace
  * a part with a faulty one to check that the simulator finds the bug.
  */
-export interface NodeParts extends KnowledgeParts {
-  readonly createEmit: typeof createEmit;
-  readonly createWatches: typeof createWatches;
-  readonly createLateVotes: typeof createLateVotes;
-  readonly createWriteAhead: typeof createWriteAhead;
-  readonly createCodec: typeof createCodec;
-  readonly createRelativeLink: typeof createRelativeLink;
-  readonly createRpc: typeof createRpc;
-  readonly createPulls: typeof createPulls;
-  readonly createNearCopies: typeof createNearCopies;
-  readonly createReplicaChannel: (onLost: () => void) => ReplicaChannel;
-  readonly createHedging: typeof createHedging;
-  readonly createOperations: typeof createOperations;
-  readonly createMemberAnswers: typeof createMemberAnswers;
-  readonly createReconfiguration: typeof createReconfiguration;
-  readonly createAnswers: typeof createAnswers;
-  readonly followOwnIncarnation: typeof followOwnIncarnation;
-  readonly createChangeWatchdog: typeof createChangeWatchdog;
-  readonly createHints: typeof createHints;
-  readonly createInFlight: typeof createInFlight;
-  readonly createPolicyNode: typeof createGuarded;
-  readonly processes: BackgroundProcesses;
-  readonly createClientOperations: typeof createClientOperations;
-  readonly createLoading: typeof createLoading;
-  readonly createLoadTurns: typeof createLoadTurns;
-  readonly createQuestions: typeof createQuestions;
-  readonly createHotKeys: typeof createHotKeys;
-  readonly createKeyedOperations: typeof createKeyedOperations;
-  readonly createGenerations: typeof createGenerations;
-  readonly watchLosses: typeof watchLosses;
-}
-
-export const PARTS: NodeParts = {
+export const PARTS = {
   createEmit,
   createMembership,
   createSharedTrees,
@@ -89,7 +56,7 @@ export const PARTS: NodeParts = {
   createSharedRecords,
   createPulls,
   createNearCopies,
-  createReplicaChannel: (onLost) => new ReplicaChannel(onLost),
+  createReplicaChannel: (onLost: () => void): ReplicaChannel => new ReplicaChannel(onLost),
   createHedging,
   createOperations,
   createMemberAnswers,
@@ -110,3 +77,5 @@ export const PARTS: NodeParts = {
   createGenerations,
   watchLosses,
 };
+
+export type NodeParts = Readonly<typeof PARTS>;

@@ -7,7 +7,7 @@ import type { RepairHost } from "../replication/repair/repair.ts";
 import type { CacheNode } from "./cache-node.ts";
 import type { NodeContext } from "./context.ts";
 import type { RequestDispatcher } from "./dispatch.ts";
-import { createFencing } from "./fencing.ts";
+import { Fencing } from "./fencing.ts";
 import { Flusher } from "./flush.ts";
 import type { Knowledge } from "./knowledge.ts";
 import type { Replication } from "./replication.ts";
@@ -37,7 +37,7 @@ export function createProtocols(
     policy.supportsFlush === true
       ? new Flusher(kit, { counts, steps, operations, questions, reconfiguration, leaseMs })
       : null;
-  const tendFence = fence && createFencing(kit, { fence, operations, questions, reconfiguration, policy });
+  const fencing = fence && new Fencing(kit, { fence, operations, questions, reconfiguration, policy });
   const followChanges = createFollowing({
     clock,
     membership,
@@ -51,7 +51,7 @@ export function createProtocols(
   function tendMembers(): void {
     finishStalledChange();
     flusher?.tend();
-    tendFence?.();
+    fencing?.tend();
   }
   return { loadTurns, questions, noteHit, flusher, followChanges, tendMembers };
 }

@@ -28,7 +28,7 @@ import { type AskPrimary, createAsking } from "./primary/asking.ts";
 import { epochOf } from "./primary/epochs.ts";
 import { Leadership } from "./primary/leadership.ts";
 import { type PrimaryReply, type AskKind, isAsk, readAsk, readBase, readEpoch } from "./primary/messages.ts";
-import { createServing } from "./primary/serving.ts";
+import { Primary } from "./primary/serving.ts";
 import { createWriteStream, type WriteStream } from "./primary/stream.ts";
 import type { CacheRecord } from "../base/record.ts";
 import { formatVersion, type Version } from "../base/version.ts";
@@ -124,7 +124,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
     },
   });
   const stream = createWriteStream({ kit, onRefused: (key, epoch) => leadership.follow(key, epoch) });
-  const serve = createServing(kit, leadership, stream);
+  const primary = new Primary(kit, leadership, stream);
   if (kit.hasForgotten) hooks.sometimes("memory-lost");
   membership.onMove(() => {
     leadership.move();
@@ -168,7 +168,7 @@ function createAsyncPrimary(kit: PolicyKit): PolicyNode {
         return epoch === null ? null : backup.follow(from, request, epoch);
       }
       const asked = isAsk(kind) ? readAsk(request) : null;
-      return isAsk(kind) && asked !== null ? serve(from, request, kind, asked) : null;
+      return isAsk(kind) && asked !== null ? primary.serve(from, request, kind, asked) : null;
     },
   };
 }

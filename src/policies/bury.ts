@@ -4,6 +4,16 @@ import type { Operation } from "../replication/operation.ts";
 import { isMissOf, type Revisions } from "../replication/quorum/revisions.ts";
 import type { Store } from "../storage/store/store.ts";
 import type { PolicyNode } from "./policy.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
+
+/**
+ * Whether the record's value has expired or was evicted on this node. Other nodes may still serve it, if their clock is behind
+ * or they have not evicted it.
+ */
+export function isExpiredOrEvicted({ store, ttl }: PolicyKit, record: CacheRecord | null): boolean {
+  if (record === null) return false;
+  return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
+}
 
 /**
  * If a read found a record whose value was evicted, returns the tombstone to commit before reporting a miss. Otherwise returns

@@ -8,7 +8,7 @@
  * committed one, and may serve it. `docs/decisions/0052-chain.md` says where this differs from the papers.
  */
 import { majorityOf } from "../replication/membership/placement.ts";
-import { createCoordinator } from "./chain/coordinator.ts";
+import { ChainCoordinator } from "./chain/coordinator.ts";
 import { createLeases, EXPIRY_MS } from "./chain/leases.ts";
 import { createProbes } from "./chain/probes.ts";
 import { Replica } from "./chain/replica.ts";
@@ -16,6 +16,7 @@ import { createRequests } from "./chain/requests.ts";
 import type { Policy } from "./policy.ts";
 import { REGISTER_PROMISES, STANDARD_FEATURES, tombstoneClockBounds } from "./guarantees.ts";
 import { REPLICAS_REACH } from "./reach.ts";
+import { operationsOf } from "./coordinator.ts";
 
 export const chain: Policy = {
   name: "chain",
@@ -58,7 +59,7 @@ export const chain: Policy = {
     const requests = createRequests(kit, probes);
     const replica = new Replica(kit, leases, requests.onEnd);
     return {
-      ...createCoordinator(kit, requests),
+      ...operationsOf(new ChainCoordinator(kit, requests), kit.ttl),
       termLed: (key) => (kit.membership.ownersOf(key)[0] === kit.self ? kit.membership.epoch : null),
       leaseMs: EXPIRY_MS,
       mayCompleteChange: leases.haveOldEnded,

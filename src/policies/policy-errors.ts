@@ -1,11 +1,9 @@
-import type { Atom } from "@phyxius/atom";
 import { countPolicyError } from "../base/observe/counting.ts";
-import type { CacheEvent } from "../base/observe/events.ts";
-import type { CacheState } from "../base/state.ts";
+import type { PolicyKit } from "../replication/policy-kit.ts";
 
 /** Counts an unexpected exception from a policy, and writes it to the audit log. The node keeps running. */
 export function notePolicyError(
-  { state, emit }: { readonly state: Atom<CacheState>; readonly emit: (event: CacheEvent) => void },
+  { state, emit }: Pick<PolicyKit, "state" | "emit">,
   nodeId: string,
   thrown: unknown,
 ): void {

@@ -2,6 +2,18 @@ import type { CacheRecord } from "../base/record.ts";
 import type { Version } from "../base/version.ts";
 import type { Json, PolicyReply, PolicyRequest } from "../base/messages.ts";
 import type { Incarnations } from "./membership/incarnations.ts";
+import type { Rpc } from "../wire/transport/rpc.ts";
+
+/** Builds a policy-specific request, which takes the node's next request number. */
+export function policyRequest(
+  { incarnation, rpc }: { readonly incarnation: number; readonly rpc: Rpc },
+  kind: string,
+  key: string,
+  record: CacheRecord | null,
+  body: Json,
+): PolicyRequest {
+  return { type: "policy", incarnation, request: rpc.nextRequest(), kind, key, record, body };
+}
 
 /**
  * Builds the reply to a policy-specific request. The first argument supplies the responding node's incarnation number, and those
@@ -19,6 +31,10 @@ export function replyTo(
 
 export function isObject(body: Json | undefined): body is { readonly [name: string]: Json } {
   return typeof body === "object" && body !== null && !Array.isArray(body);
+}
+
+export function listOf(value: Json | undefined): readonly Json[] {
+  return Array.isArray(value) ? (value as readonly Json[]) : [];
 }
 
 export function isCount(value: Json | undefined): value is number {

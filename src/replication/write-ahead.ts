@@ -5,16 +5,11 @@
  *
  * To "keep" a record means to make it durable and then apply it to the store.
  */
-import type { CatchUpWatch } from "./quorum/catch-up.ts";
-import type { FailStop } from "../base/fail-stop.ts";
-import type { Hooks } from "../base/hooks.ts";
-import type { Incarnations } from "./membership/incarnations.ts";
-import type { Membership } from "./membership/membership.ts";
 import { type CacheRecord, isNewer } from "../base/record.ts";
-import type { Store } from "../storage/store/store.ts";
 import { formatVersion } from "../base/version.ts";
 import type { ReplyMessage, RequestMessage, StoreRequest } from "../base/messages.ts";
 import type { KeepRecord, RecordLog, WriteEnd } from "../storage/wal/record-log.ts";
+import type { PolicyKit } from "./policy-kit.ts";
 
 export interface WriteAhead {
   /**
@@ -32,15 +27,11 @@ export interface WriteAhead {
   readonly pending: () => readonly CacheRecord[];
 }
 
-export interface WriteAheadOptions {
+export interface WriteAheadOptions extends Pick<
+  PolicyKit,
+  "store" | "incarnation" | "incarnations" | "catchUp" | "membership" | "hooks" | "failStop"
+> {
   readonly log: RecordLog;
-  readonly store: Store;
-  readonly incarnation: number;
-  readonly incarnations: Incarnations;
-  readonly catchUp: CatchUpWatch;
-  readonly membership: Membership;
-  readonly hooks: Hooks;
-  readonly failStop: FailStop;
   /** False if the policy will reject the record, which then must not be logged. */
   readonly admits: (record: CacheRecord) => boolean;
   /** Handles a request immediately, without waiting for the disk. */

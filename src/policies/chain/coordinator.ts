@@ -7,8 +7,8 @@ import { createRevisions, type Revisions } from "../../replication/quorum/revisi
 import { isValue } from "../../storage/store/stored-value.ts";
 import { tombstoneForMiss } from "../bury.ts";
 import { noCapacityError, requireFit } from "../capacity.ts";
-import type { Found, PolicyNode } from "../policy.ts";
-import { type Coordinator, operationsOf } from "../coordinator.ts";
+import type { Found } from "../policy.ts";
+import type { Coordinator } from "../coordinator.ts";
 import type { EndOf } from "../touches.ts";
 import type { KeyStatus } from "./messages.ts";
 import { assertRises } from "../assertions.ts";
@@ -16,11 +16,7 @@ import type { Choose, Requests } from "./requests.ts";
 
 const tail: Choose = (chain) => chain.at(-1) as string;
 
-export function createCoordinator(kit: PolicyKit, requests: Requests): Omit<PolicyNode, "answer"> {
-  return operationsOf(new ChainCoordinator(kit, requests), kit.ttl);
-}
-
-class ChainCoordinator implements Coordinator {
+export class ChainCoordinator implements Coordinator {
   private readonly kit: PolicyKit;
   private readonly requests: Requests;
   private readonly isCraq: boolean;

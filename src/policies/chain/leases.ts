@@ -9,7 +9,7 @@ import { includes } from "../../base/configuration.ts";
 import type { PolicyRequest } from "../../base/messages.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { itemsOf } from "./messages.ts";
+import { listOf } from "../../replication/policy-bodies.ts";
 
 const LEASE_MS = 1000;
 /**
@@ -70,7 +70,7 @@ export function createLeases(kit: PolicyKit): Leases {
   }
 
   function noteGrant(from: string, { body }: PolicyRequest): void {
-    const [incarnation, sinceMs] = itemsOf(body);
+    const [incarnation, sinceMs] = listOf(body);
     if (incarnation !== rpc.incarnation || typeof sinceMs !== "number") return;
     grantedMs.set(from, Math.max(sinceMs, grantedMs.get(from) ?? sinceMs));
     const latest = [...grantedMs.values()].sort((a, b) => b - a);

@@ -2,7 +2,7 @@
 import type { Json, ReplyMessage } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Placement } from "../../replication/membership/placement.ts";
-import { isCount } from "../../replication/policy-bodies.ts";
+import { isCount, listOf } from "../../replication/policy-bodies.ts";
 
 /** Returns the key's replicas in chain order, head first. During a membership change, these are the new replicas. */
 export function chainOf(placement: Placement, key: string): readonly string[] {
@@ -32,7 +32,7 @@ export function writeStatus({ counter, isCommitted, isFull, isWhole }: KeyStatus
 
 export function readStatus(reply: ReplyMessage | null): KeyStatus | null {
   if (reply?.type !== "policy-reply") return null;
-  const [counter, committed, full, whole] = itemsOf(reply.body);
+  const [counter, committed, full, whole] = listOf(reply.body);
   return isCount(counter)
     ? {
         record: reply.record,
@@ -60,12 +60,8 @@ export function encodeWrite({ origin, incarnation, request, isSame, passed }: Ch
 }
 
 export function decodeWrite(body: Json): ChainWrite | null {
-  const [origin, incarnation, request, same, ...passed] = itemsOf(body);
+  const [origin, incarnation, request, same, ...passed] = listOf(body);
   return typeof origin === "string" && isCount(incarnation) && isCount(request) && passed.every(isCount)
     ? { origin, incarnation, request, passed, isSame: same === 1 }
     : null;
-}
-
-export function itemsOf(body: Json): readonly Json[] {
-  return Array.isArray(body) ? body : [];
 }

@@ -3,13 +3,12 @@ import type { PolicyReply, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
 import { compareVersions, formatVersion } from "../../base/version.ts";
-import { isCount, replyTo } from "../../replication/policy-bodies.ts";
+import { isCount, listOf, replyTo } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import type { Leases } from "./leases.ts";
 import {
   chainOf,
   type KeyStatus,
-  itemsOf,
   decodeWrite,
   type ChainWrite,
   writeStatus,
@@ -44,7 +43,7 @@ export class Replica {
     const { kind, key, record, body } = message;
     if (kind === "get" || kind === "version") return this.answerRead(from, message);
     if (kind === "commit" || kind === "full") {
-      const [version, incarnation, request] = itemsOf(body);
+      const [version, incarnation, request] = listOf(body);
       if (typeof version === "string") this.noteCommitted(key, version);
       if (incarnation === rpc.incarnation && isCount(request)) this.onEnd(request, kind);
     } else if (

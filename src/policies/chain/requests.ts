@@ -2,7 +2,6 @@
  * The two steps of an operation in chain replication: reading from replicas, and committing a record. Either step starts over
  * when the membership epoch changes.
  */
-import type { PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { Operation } from "../../replication/operation.ts";
@@ -12,6 +11,7 @@ import { fullError } from "../capacity.ts";
 import { chainOf, type KeyStatus, readStatus } from "./messages.ts";
 import { assertQuorum } from "../assertions.ts";
 import type { Probes } from "./probes.ts";
+import { policyRequest } from "../../replication/policy-bodies.ts";
 
 const NO_LEASE = "; a replica may be waiting for its lease, which needs a majority of the members";
 const STUCK =
@@ -38,21 +38,9 @@ export interface Requests {
 }
 
 export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
-  const { incarnation, membership, rpc } = kit;
+  const { membership } = kit;
   const open = new Map<number, (end: WriteEnd) => void>();
   kit.hooks.holds?.("writes in a chain", () => open.size);
-
-  function requestOf(kind: string, key: string, record: CacheRecord | null): PolicyRequest {
-    return {
-      type: "policy",
-      incarnation,
-      request: rpc.nextRequest(),
-      kind,
-      key,
-      record,
-      body: membership.epoch,
-    };
-  }
 
   return {
     async ask(operation, kind, choose) {
@@ -67,7 +55,7 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
         const call = kit.gather(operation, {
           targets,
           needed,
-          request: requestOf(kind, key, null),
+          request: policyRequest(kit, kind, key, null, membership.epoch),
           refuses: (reply) => readStatus(reply) === null,
         });
         call.diagnosis = diagnose(key, call.targets, NO_LEASE);
@@ -88,7 +76,7 @@ export function createRequests(kit: PolicyKit, { diagnose }: Probes): Requests {
       const { key, context } = operation;
       for (;;) {
         const chain = chainOf(membership, key);
-        const request = requestOf("write", key, record);
+        const request = policyRequest(kit, "write", key, record, membership.epoch);
         const ended = new Promise<WriteEnd>((resolve) => open.set(request.request, resolve));
         context.defer(() => void open.delete(request.request));
         const call = kit.gather(operation, {

@@ -21,6 +21,7 @@ import type { Groups } from "./groups.ts";
 import { sequenceAfter } from "./sessions.ts";
 import { runTransactions, type TransactionHost } from "./transactions.ts";
 import type { PolicyTransactions } from "../transaction.ts";
+import { isExpiredOrEvicted } from "../bury.ts";
 
 interface ChangeResult<Outcome> {
   readonly result: Outcome;
@@ -68,7 +69,7 @@ export class Client implements TransactionHost {
     const result = await this.submit(operation, this.commandOf("read", operation));
     operation.forgotten = result.forgotten ?? 0;
     let { record } = result;
-    while (record !== null && this.isExpiredOrEvicted(record)) {
+    while (record !== null && isExpiredOrEvicted(this.kit, record)) {
       const expiry = await this.expire(operation, record);
       if (expiry.outcome === "written") return toOutcome({ ...record, value: null });
       this.release(operation.key, operation);
@@ -98,7 +99,7 @@ export class Client implements TransactionHost {
       } else if (next !== null) {
         requireFit(store, operation, next.value);
         latest = await this.write(operation, change, baseOf(record));
-      } else if (this.isExpiredOrEvicted(record)) latest = await this.expire(operation, record);
+      } else if (isExpiredOrEvicted(this.kit, record)) latest = await this.expire(operation, record);
       else {
         this.release(operation.key, operation);
         return { result, version: null };
@@ -188,16 +189,6 @@ export class Client implements TransactionHost {
       });
       operation.context.defer(() => void (isPending && this.groups.of(key).requests.delete(id)));
     });
-  }
-
-  /**
-   * Whether the record's value has expired or was evicted on this node. Other nodes may still serve it, if their clock is behind
-   * or they have not evicted it.
-   */
-  private isExpiredOrEvicted(record: CacheRecord | null): boolean {
-    const { store, ttl } = this.kit;
-    if (record === null) return false;
-    return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
   }
 
   /** Commits the deletion of an expired or evicted value, so that no node uses the value after this one has reported a miss. */

@@ -2,7 +2,7 @@
 import type { Json } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { formatVersion } from "../../base/version.ts";
-import { isCount } from "../../replication/policy-bodies.ts";
+import { isCount, listOf } from "../../replication/policy-bodies.ts";
 import { isLarge, KEY_BYTES } from "../transaction.ts";
 
 /**
@@ -271,8 +271,4 @@ export function inBatches(all: readonly Row[], send: (rows: Json[], records: Cac
     row.more?.forEach(add);
   }
   if (rows.length > 0) send(rows, records);
-}
-
-export function listOf(value: Json | undefined): readonly Json[] {
-  return Array.isArray(value) ? (value as readonly Json[]) : [];
 }

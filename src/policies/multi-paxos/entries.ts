@@ -10,12 +10,11 @@ import { ENTRY, isFlushable, LOG_KEY } from "../../base/key-names.ts";
 import { type CacheRecord, isNewer } from "../../base/record.ts";
 import { isDeletion } from "../../base/records/record-bytes.ts";
 import { compareMaybeVersions, type Version } from "../../base/version.ts";
-import { isCount, readWriteVersion } from "../../replication/policy-bodies.ts";
+import { isCount, listOf, readWriteVersion } from "../../replication/policy-bodies.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { FOREVER_MS } from "../../storage/ttl/forever.ts";
 import { isLarge } from "../transaction.ts";
 import type { Json } from "../../base/messages.ts";
-import { listOf } from "./commands.ts";
 
 /** One record of an entry. `back` is its offset from the entry's position, because short numbers serialize faster. */
 type EntryRow = readonly [

@@ -9,8 +9,7 @@
 import type { Json, PolicyRequest } from "../../base/messages.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import { recordsOf } from "../../base/state.ts";
-import { isCount, isObject } from "../../replication/policy-bodies.ts";
-import { listOf } from "./commands.ts";
+import { isCount, isObject, listOf } from "../../replication/policy-bodies.ts";
 import { finishedPosition, largeEntryOf, tailOf, unfinishedRecords } from "./entries.ts";
 import { responseWithStatus } from "./followers.ts";
 import { isDiskFull } from "./full-disks.ts";

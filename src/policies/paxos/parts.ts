@@ -5,16 +5,7 @@ import { createPromises } from "./promises.ts";
 import { createProposer } from "./proposer.ts";
 
 /** The components of the Paxos policy. Tests replace one at a time with a deliberately buggy version, as they do with `NodeParts`. */
-export interface PaxosParts {
-  readonly createPromises: typeof createPromises;
-  readonly createAcceptor: typeof createAcceptor;
-  readonly createProposer: typeof createProposer;
-  readonly createOwnRecords: typeof createOwnRecords;
-  readonly attemptIn: typeof attemptIn;
-  readonly changesWith: typeof changesWith;
-}
-
-export const PAXOS_PARTS: PaxosParts = {
+export const PAXOS_PARTS = {
   createPromises,
   createAcceptor,
   createProposer,
@@ -22,3 +13,5 @@ export const PAXOS_PARTS: PaxosParts = {
   attemptIn,
   changesWith,
 };
+
+export type PaxosParts = Readonly<typeof PAXOS_PARTS>;

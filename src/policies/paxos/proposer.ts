@@ -9,7 +9,7 @@ import type { Version } from "../../base/version.ts";
 import { majorityOf } from "../../replication/membership/placement.ts";
 import type { Operation } from "../../replication/operation.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { writeWriteVersion } from "../../replication/policy-bodies.ts";
+import { policyRequest, writeWriteVersion } from "../../replication/policy-bodies.ts";
 import { fullError } from "../capacity.ts";
 import type { QuorumCall, Granted } from "../../replication/quorum/quorum-call.ts";
 import { newestRecord } from "../../replication/quorum/newest-answer.ts";
@@ -60,7 +60,7 @@ export interface Proposer {
 const DOUBLINGS_MAX = 6;
 
 export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: string) => number): Proposer {
-  const { self, clock, hooks, incarnation, placement, random, rpc, timing } = kit;
+  const { self, clock, hooks, incarnation, placement, random, timing } = kit;
   const needed = majorityOf(placement.replication);
   /** The latency of the last majority request. */
   let answerMs = 0;
@@ -77,7 +77,7 @@ export function createProposer(kit: PolicyKit, ballots: Ballots, lowest: (key: s
     const startMs = clock.now().monoMs;
     const quorumCall = kit.gather(operation, {
       needed,
-      request: { type: "policy", incarnation, request: rpc.nextRequest(), kind, key, record, body },
+      request: policyRequest(kit, kind, key, record, body),
       granted,
       refuses: isFull,
       says: saidIn,

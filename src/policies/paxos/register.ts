@@ -24,6 +24,7 @@ import { createTurns, type Turns } from "../register/turns.ts";
 import type { Change, Decide } from "../register/changes.ts";
 import { assertDuring } from "../assertions.ts";
 import { isVoteFor } from "./votes.ts";
+import { isExpiredOrEvicted } from "../bury.ts";
 
 interface Attempt<Result> {
   readonly version: Version;
@@ -61,7 +62,7 @@ export class Register {
       operation,
       (held) => ({
         next: null,
-        result: held !== null && this.isExpiredOrEvicted(held) ? tombstoneFor(held, operation) : held,
+        result: held !== null && isExpiredOrEvicted(this.kit, held) ? tombstoneFor(held, operation) : held,
       }),
       async () => {
         const seen = await this.lookAndHelp(operation);
@@ -123,7 +124,7 @@ export class Register {
         // The client is about to be told that nothing changed, but a replica may still hold a value from an earlier attempt of
         // this operation. In that case, a newer proposal must supersede that value first.
         const isOpen = made === null && attempts.length > 0;
-        const hasEnded = made === null && record !== null && this.isExpiredOrEvicted(record);
+        const hasEnded = made === null && record !== null && isExpiredOrEvicted(this.kit, record);
         if ((record === null || prepared.isDecided) && !hasEnded && !isOpen) return result;
         // Propose the existing record again under the new ballot. It keeps the number of the operation that originally wrote it.
         let same = record ?? { key, value: null, expireAtMs: operation.startedMs, operation: number };
@@ -178,19 +179,13 @@ export class Register {
     );
   }
 
-  /** Whether the value was evicted or has expired on this node. Other nodes may still consider it live. */
-  private isExpiredOrEvicted(record: CacheRecord): boolean {
-    const { store, ttl } = this.kit;
-    return record.value === null ? store.isStub(record) : !ttl.isServable(record, ttl.nowMs());
-  }
-
   /** Reads a majority. If the newest record is not yet decided, tries to collect its missing votes. */
   private async lookAndHelp(operation: Operation): Promise<MajorityAnswer> {
     const { hooks } = this.kit;
     const answer = await this.proposer.look(operation);
     const { isDecided, quorumCall, record } = answer;
     if (record === null) return answer;
-    if (this.isExpiredOrEvicted(record)) {
+    if (isExpiredOrEvicted(this.kit, record)) {
       hooks.sometimes("expired-read");
       return { ...answer, isDecided: false };
     }

@@ -12,6 +12,7 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { type PrimaryReply, type AskKind, readAnswer } from "./messages.ts";
 import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
+import { policyRequest } from "../../replication/policy-bodies.ts";
 
 /** No incarnation has this number, so a write addressed to it is never executed. The response carries the real number. */
 const UNKNOWN_INCARNATION = 0;
@@ -32,7 +33,7 @@ export type AskPrimary = (
 ) => Promise<Answered>;
 
 export function createAsking(kit: PolicyKit): AskPrimary {
-  const { self, incarnation, incarnations, membership, rpc, state, hooks } = kit;
+  const { self, incarnation, incarnations, membership, state, hooks } = kit;
   /**
    * The numbers of this node's unfinished requests, oldest first. A number is assigned on the first send rather than when the
    * operation starts, so that a late request, such as a fill, is not mistaken for a finished one.
@@ -65,20 +66,11 @@ export function createAsking(kit: PolicyKit): AskPrimary {
       const life = incarnationByNode.get(primary) ?? incarnationOf(primary);
       incarnationByNode.set(primary, life);
       const [oldestOpen = number] = open;
-      const request = rpc.nextRequest();
       const quorumCall = kit.gather(operation, {
         targets: [primary],
         needed: 1,
         outlivesFlush: true,
-        request: {
-          type: "policy",
-          incarnation,
-          request,
-          kind,
-          key,
-          record,
-          body: { number, oldestOpen, attempt, life, expected },
-        },
+        request: policyRequest(kit, kind, key, record, { number, oldestOpen, attempt, life, expected }),
       });
       await quorumCall.ended;
       const [reply] = quorumCall.replies;

@@ -19,7 +19,7 @@ import type { PolicyKit } from "../../replication/policy-kit.ts";
 import { counterAt, epochOf, nextEpoch } from "./epochs.ts";
 import { createRights, leadersAmong, type Rights } from "./rights.ts";
 import { Takeover, type TakeoverEnd } from "./takeover.ts";
-import { createTicker, type Ticker } from "./ticker.ts";
+import { createTicker, type Ticker } from "../../replication/ticker.ts";
 import { keyText } from "../../base/key-names.ts";
 import { createConfiguredPlacement } from "../../replication/membership/placement.ts";
 

@@ -20,9 +20,6 @@ import { leadersAmong } from "./rights.ts";
 import { keyText } from "../../base/key-names.ts";
 import type { WriteStream } from "./stream.ts";
 
-/** Serves or redirects a request. Returns the response, or null if there is none or it will be sent later. */
-export type Serve = (from: string, request: PolicyRequest, kind: AskKind, asked: Ask) => PolicyReply | null;
-
 type WriteKind = Exclude<AskKind, "get">;
 
 type Differs = Extract<PrimaryReply, { readonly outcome: "done" | "differs" }>;
@@ -40,12 +37,7 @@ interface Outcome {
   readonly held: CacheRecord | null;
 }
 
-export function createServing(kit: PolicyKit, leadership: Leadership, stream: WriteStream): Serve {
-  const primary = new Primary(kit, leadership, stream);
-  return (from, request, kind, asked) => primary.serve(from, request, kind, asked);
-}
-
-class Primary {
+export class Primary {
   private readonly kit: PolicyKit;
   private readonly leadership: Leadership;
   private readonly stream: WriteStream;
@@ -65,6 +57,7 @@ class Primary {
     hooks.holds?.("keys that are being written", () => this.writing.size);
   }
 
+  /** Serves or redirects a request. Returns the response, or null if there is none or it will be sent later. */
   serve(from: string, request: PolicyRequest, kind: AskKind, asked: Ask): PolicyReply | null {
     const { rpc, self, hooks, store, ttl } = this.kit;
     const { key } = request;

@@ -5,7 +5,7 @@
 import { oldestOf } from "../../base/in-flight.ts";
 import { sizeOf } from "../../base/hooks.ts";
 import type { PolicyKit } from "../../replication/policy-kit.ts";
-import { writeWriteVersion } from "../../replication/policy-bodies.ts";
+import { policyRequest, writeWriteVersion } from "../../replication/policy-bodies.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Outgoing } from "../../wire/transport/outgoing.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
@@ -13,7 +13,7 @@ import type { Version } from "../../base/version.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
 import { epochOf } from "./epochs.ts";
 import { type Following, readFollowing } from "./messages.ts";
-import { createTicker } from "./ticker.ts";
+import { createTicker } from "../../replication/ticker.ts";
 import { isFlushable } from "../../base/key-names.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
@@ -141,24 +141,16 @@ class StreamedWrite implements PendingCall {
   private readonly handle: StreamedWriteOptions["onReply"];
 
   constructor(kit: PolicyKit, record: CacheRecord, { to, base, operation, onReply }: StreamedWriteOptions) {
-    const { rpc, incarnation } = kit;
+    const message = policyRequest(kit, "append", record.key, record, { base: writeWriteVersion(base) });
     this.kit = kit;
     this.sinceMs = kit.clock.now().monoMs;
     this.record = record;
     this.operation = operation;
     this.base = base;
-    this.request = rpc.nextRequest();
+    this.request = message.request;
     this.silent = new Set(to);
     this.handle = onReply;
-    this.frame = rpc.encode({
-      type: "policy",
-      incarnation,
-      request: this.request,
-      kind: "append",
-      key: record.key,
-      record,
-      body: { base: writeWriteVersion(base) },
-    });
+    this.frame = kit.rpc.encode(message);
   }
 
   send(): void {

@@ -5,6 +5,7 @@ import type { Outgoing } from "../../wire/transport/outgoing.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { PolicyRequest, ReplyMessage } from "../../base/messages.ts";
 import { readFollowing } from "./messages.ts";
+import { policyRequest } from "../../replication/policy-bodies.ts";
 
 const TAKEOVER_RETRIES = 5;
 
@@ -52,7 +53,6 @@ export class Takeover implements PendingCall {
     key: string,
     { others, epoch, onEnd }: TakeoverOptions,
   ) {
-    const { rpc, incarnation } = kit;
     this.kit = kit;
     this.sinceMs = kit.clock.now().monoMs;
     this.isSuspected = isSuspected;
@@ -61,9 +61,8 @@ export class Takeover implements PendingCall {
     this.others = others;
     this.silent = new Set(others);
     this.onEnd = onEnd;
-    const request = rpc.nextRequest();
-    this.request = { type: "policy", incarnation, request, kind: "lead", key, record: null, body: { epoch } };
-    this.frame = rpc.encode(this.request);
+    this.request = policyRequest(kit, "lead", key, null, { epoch });
+    this.frame = kit.rpc.encode(this.request);
   }
 
   start(): void {

@@ -17,25 +17,16 @@
  * Responses can be outdated: the first member may start voting while the second responds. So all members are asked once more, and
  * must report the same incarnations in the same state, which proves that all responses were true at one moment.
  */
-import type { Clock } from "@phyxius/clock";
-import type { Hooks } from "../../base/hooks.ts";
-import type { CatchUpWatch } from "../quorum/catch-up.ts";
 import type { Pulled } from "../../base/state.ts";
-import type { Rpc } from "../../wire/transport/rpc.ts";
-import type { Incarnations } from "./incarnations.ts";
-import type { Membership } from "./membership.ts";
 import { endOf, isEnd } from "./incarnation-numbers.ts";
 import { isSame, RollCall, type Standings } from "./roll-call.ts";
 import { createSilence, type Silence } from "./silence.ts";
+import type { PolicyKit } from "../policy-kit.ts";
 
-export interface ArrivalOptions {
-  readonly self: string;
-  readonly clock: Clock;
-  readonly rpc: Rpc;
-  readonly membership: Membership;
-  readonly incarnations: Incarnations;
-  readonly catchUp: CatchUpWatch;
-  readonly hooks: Hooks;
+export interface ArrivalOptions extends Pick<
+  PolicyKit,
+  "self" | "clock" | "rpc" | "membership" | "incarnations" | "catchUp" | "hooks"
+> {
   /** If false, the node may start voting only after it has caught up from its peers, and never by giving up on lost data. */
   readonly isPossible: boolean;
   /** The number of nodes, including this one, that must be up to serve any request. */

@@ -1,24 +1,16 @@
 /** Handles membership requests from peers. A request may be duplicated, delayed or reordered. */
-import type { Atom } from "@phyxius/atom";
 import { voteOn } from "./agreement.ts";
-import type { CatchUpWatch } from "../quorum/catch-up.ts";
 import { beginsAfter, type Configuration, includes } from "../../base/configuration.ts";
-import type { HandoverWatch } from "./handover.ts";
-import type { Incarnations } from "./incarnations.ts";
-import type { Membership } from "./membership.ts";
-import { type CacheState, withParts } from "../../base/state.ts";
+import { withParts } from "../../base/state.ts";
 import type { FailStop } from "../../base/fail-stop.ts";
 import { compareMaybeVersions } from "../../base/version.ts";
 import type { MembershipReply, MembershipRequest, VoteRequest } from "../../base/messages.ts";
+import type { PolicyKit } from "../policy-kit.ts";
 
-export interface MemberAnswersOptions {
-  readonly self: string;
-  readonly incarnation: number;
-  readonly state: Atom<CacheState>;
-  readonly membership: Membership;
-  readonly incarnations: Incarnations;
-  readonly catchUp: CatchUpWatch;
-  readonly handover: HandoverWatch;
+export interface MemberAnswersOptions extends Pick<
+  PolicyKit,
+  "self" | "incarnation" | "state" | "membership" | "incarnations" | "catchUp" | "handover"
+> {
   readonly failStop?: FailStop;
   readonly onAwaited: () => void;
   /** Lets the policy delay this node's vote. See `PolicyNode.mayAcceptChange`. */

@@ -5,9 +5,7 @@
  * Any node may run any step, concurrently or after another has failed. That is safe because each epoch's joint configuration is
  * decided only once (`agreement.ts`), and determines the final one.
  */
-import type { Clock } from "@phyxius/clock";
 import type { RunContext } from "@phyxius/effect";
-import type { Atom } from "@phyxius/atom";
 import { mergeVotes, mustPropose } from "./agreement.ts";
 import { type Ballot, NO_VOTES, type Votes } from "../../base/votes.ts";
 import {
@@ -25,14 +23,12 @@ import {
 import { Backoff } from "../../base/backoff.ts";
 import { ConflictingChangeError } from "../../base/errors.ts";
 import { QuorumCall, type QuorumCallEnd, type QuorumCallHost } from "../quorum/quorum-call.ts";
-import type { HandoverWatch } from "./handover.ts";
-import type { Membership } from "./membership.ts";
 import { majorityOf } from "./placement.ts";
 import { RollCall, type Standings } from "./roll-call.ts";
-import type { CacheState } from "../../base/state.ts";
 import { pause } from "../../base/timers.ts";
 import { rises } from "../../base/version.ts";
 import type { MembershipRequest } from "../../base/messages.ts";
+import type { PolicyKit } from "../policy-kit.ts";
 
 export interface FlushSteps {
   /** Called before each attempt. Returning false cancels the flush. */
@@ -48,16 +44,12 @@ export interface PlannedChange {
   readonly drained: readonly string[];
 }
 
-export interface ReconfigurationOptions {
-  readonly self: string;
-  readonly incarnation: number;
-  readonly clock: Clock;
+export interface ReconfigurationOptions extends Pick<
+  PolicyKit,
+  "self" | "incarnation" | "clock" | "random" | "state" | "membership" | "handover"
+> {
   readonly retryMs: number;
   readonly retryMsMax: number;
-  readonly random: () => number;
-  readonly state: Atom<CacheState>;
-  readonly membership: Membership;
-  readonly handover: HandoverWatch;
   readonly host: QuorumCallHost;
 }
 

@@ -15,15 +15,11 @@
  * A write on this node, as coordinator or replica, drops the copy at once. All copies are dropped when the wall clock jumps ahead
  * of the monotonic clock, which may stop while the machine sleeps.
  */
-import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
-import type { Placement } from "../membership/placement.ts";
 import { RecencyMap } from "../../storage/store/recency-map.ts";
 import type { Values } from "../../storage/store/serializer.ts";
-import type { PendingCall, Rpc } from "../../wire/transport/rpc.ts";
+import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { Hit } from "../../base/results.ts";
-import type { Store } from "../../storage/store/store.ts";
-import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { WallWatch } from "../../storage/ttl/wall-watch.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import type { InvalidateMessage } from "../../base/messages.ts";
@@ -31,6 +27,8 @@ import type { ReplicaChannel } from "./channel.ts";
 import { hitOf, type NearCopy, Watch } from "./watch.ts";
 import { heapBytesOf } from "../../base/records/record-bytes.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
+import type { PolicyKit } from "../policy-kit.ts";
+import { createTicker, type Ticker } from "../ticker.ts";
 
 /**
  * Statistics of a node's near copies (locally cached values). Reads served from them count towards the node's hit rate, but not
@@ -41,14 +39,11 @@ export interface NearReport {
   readonly hits: number;
 }
 
-export interface NearCopiesParts {
-  readonly self: string;
-  readonly clock: Clock;
-  readonly ttl: TtlClock;
+export interface NearCopiesParts extends Pick<
+  PolicyKit,
+  "self" | "clock" | "ttl" | "rpc" | "placement" | "store"
+> {
   readonly values: Values;
-  readonly rpc: Rpc;
-  readonly placement: Placement;
-  readonly store: Store;
   /** Whether this node has caught up on the key, and so knows every write of it that it has acknowledged. */
   readonly mayVote: (key: string) => boolean;
   readonly recordsMax: number;
@@ -86,11 +81,11 @@ export class NearCopies {
   private watchBytes = 0;
   /**
    * For each copy, by slot index, the cached time until which it may be served. The time is recomputed once it has passed. This
-   * and `sharedHits` are compact arrays, because most reads access nothing else.
+   * and `sharedHits` are compact arrays, because most reads access nothing else. Slots start at 1.
    */
   private servedUntilMs: Float64Array;
-  private readonly sharedHits: (Hit<unknown> | null)[] = [];
-  private renewing: TimerHandle | null = null;
+  private readonly sharedHits: (Hit<unknown> | null)[] = [null];
+  private readonly renewing: Ticker;
   private renewal: number | null = null;
 
   constructor(options: NearCopiesParts) {
@@ -99,6 +94,7 @@ export class NearCopies {
     this.needed = placement.replication - options.acknowledgedBy + 1;
     options.hooks.holds?.("near copies in the making", () => this.watches.size);
     options.hooks.holds?.("near copies out of order", () => this.copies.misplaced());
+    this.renewing = createTicker(clock, Math.max(1, Math.floor(options.staleMsMax / 3)), () => this.renew());
     this.wall = new WallWatch(clock, SLEEP_MS_MAX);
     this.servedUntilMs = new Float64Array(sizeOf(options.hooks, "nearSlots"));
   }
@@ -191,7 +187,7 @@ export class NearCopies {
   }
 
   stop(): void {
-    this.stopRenewing();
+    this.renewing.stop();
     this.copies.clear();
   }
 
@@ -231,7 +227,7 @@ export class NearCopies {
     watch.settle();
     if (others.length === 0) this.endWatch(key);
     // The renewal timer also cleans up this watch if it never gets a response.
-    else this.startRenewing();
+    else this.renewing.start();
   }
 
   /** Returns the monotonic time. If the machine has slept, first drops all copies and leases. */
@@ -279,29 +275,17 @@ export class NearCopies {
     return Math.min(deadlineMs, backedUntilMs);
   }
 
-  private startRenewing(): void {
-    this.renewing ??= inBackground(this.options.clock).interval(
-      ms(Math.max(1, Math.floor(this.options.staleMsMax / 3))),
-      () => this.renew(),
-    );
-  }
-
-  private stopRenewing(): void {
-    this.renewing?.cancel();
-    this.renewing = null;
-  }
-
-  /** Renews the leases by requesting every replica's invalidation count. Abandons the previous round if it is still open. */
-  private renew(): void {
+  /**
+   * Renews the leases by requesting every replica's invalidation count. Abandons the previous round if it is still open.
+   * @returns false if no copy is left, not even a pending one
+   */
+  private renew(): boolean {
     const { staleMsMax, rpc } = this.options;
     const monoMs = this.awakeMs();
     for (const [key, { sentMs }] of this.watches) if (monoMs - sentMs >= staleMsMax) this.endWatch(key);
     if (this.renewal !== null) rpc.forget(this.renewal);
     this.renewal = null;
-    if (this.copies.size === 0) {
-      if (this.watches.size === 0) this.stopRenewing();
-      return;
-    }
+    if (this.copies.size === 0) return this.watches.size > 0;
     this.renewal = rpc.nextRequest();
     const validUntilMs = monoMs + staleMsMax;
     const call: PendingCall = {
@@ -316,6 +300,7 @@ export class NearCopies {
     rpc.expect(this.renewal, call);
     const frame = rpc.encode({ type: "renew", incarnation: rpc.incarnation, request: this.renewal });
     for (const replica of this.channels.keys()) rpc.send(replica, frame);
+    return true;
   }
 
   private install(key: string, copy: NearCopy): void {
@@ -334,6 +319,6 @@ export class NearCopies {
       (this.copyBytes > COPIES_HEAP_BYTES && this.copies.size > 0)
     )
       this.remove(this.copies.oldest() as string);
-    this.startRenewing();
+    this.renewing.start();
   }
 }

@@ -4,17 +4,14 @@
  * Each watching peer has a channel with numbered invalidations, so it notices any that it misses. A channel gets a new id if it
  * was discarded or either node has restarted. So messages and state can be lost at any time without causing stale reads.
  */
-import type { Clock } from "@phyxius/clock";
 import { type Hooks, sizeOf } from "../../base/hooks.ts";
-import type { CatchUpWatch } from "../quorum/catch-up.ts";
-import type { Incarnations } from "../membership/incarnations.ts";
 import type { CacheRecord } from "../../base/record.ts";
 import type { Rpc } from "../../wire/transport/rpc.ts";
 import type { Store } from "../../storage/store/store.ts";
-import type { TtlClock } from "../../storage/ttl/ttl-clock.ts";
 import { compareVersions, type Version } from "../../base/version.ts";
 import type { RenewReply, RenewRequest, WatchReply, WatchRequest } from "../../base/messages.ts";
 import { COPIES_HEAP_BYTES } from "../../storage/store/heap-budget.ts";
+import type { PolicyKit } from "../policy-kit.ts";
 
 export interface Watches {
   answerWatch(from: string, request: WatchRequest): WatchReply | null;
@@ -32,14 +29,12 @@ export interface Watches {
   forgetAll(): void;
 }
 
-export interface WatchesOptions {
-  readonly clock: Clock;
-  readonly ttl: TtlClock;
-  readonly incarnation: number;
+export interface WatchesOptions extends Pick<
+  PolicyKit,
+  "clock" | "ttl" | "incarnation" | "incarnations" | "catchUp"
+> {
   readonly rpc: () => Rpc;
   readonly store: () => Store;
-  readonly incarnations: Incarnations;
-  readonly catchUp: CatchUpWatch;
   /** The limit on keys that one peer may watch. Beyond it, a new watch evicts the oldest. */
   readonly watchesMax: number;
   readonly hooks?: Pick<Hooks, "holds" | "sizes" | "witness">;

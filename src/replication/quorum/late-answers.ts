@@ -1,8 +1,9 @@
-import { type Clock, inBackground, ms, type TimerHandle } from "@phyxius/clock";
+import type { Clock } from "@phyxius/clock";
 import { oldestOf } from "../../base/in-flight.ts";
 import type { QuorumCall } from "./quorum-call.ts";
 import type { PendingCall, Rpc } from "../../wire/transport/rpc.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
+import { createTicker } from "../ticker.ts";
 
 /** Receives the responses that arrive after a quorum call has completed. */
 export interface LateListener {
@@ -39,7 +40,7 @@ export function createLateAnswers(
 ): LateAnswers {
   const waiting = new Set<AwaitedCall>();
   const isFenced = (node: string): boolean => fence?.excludes(node) === true;
-  let timer: TimerHandle | null = null;
+  const ticker = createTicker(clock, patienceMs, sweep);
 
   function giveUp(one: AwaitedCall): void {
     waiting.delete(one);
@@ -54,14 +55,12 @@ export function createLateAnswers(
     }
   }
 
-  function sweep(): void {
+  function sweep(): boolean {
     for (const one of waiting) {
       if (one.isOld) giveUp(one);
       else one.isOld = true;
     }
-    if (waiting.size > 0) return;
-    timer?.cancel();
-    timer = null;
+    return waiting.size > 0;
   }
 
   return {
@@ -84,14 +83,13 @@ export function createLateAnswers(
       });
       waiting.add(one);
       rpc.expect(request, one);
-      timer ??= inBackground(clock).interval(ms(patienceMs), sweep);
+      ticker.start();
       const [oldest] = waiting;
       if (oldest !== undefined && waiting.size > waitingMax) giveUp(oldest);
     },
     oldestMs: () => oldestOf(waiting, ({ sinceMs }) => sinceMs),
     stop() {
-      timer?.cancel();
-      timer = null;
+      ticker.stop();
       waiting.clear();
     },
   };

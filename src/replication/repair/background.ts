@@ -3,9 +3,7 @@
  * supervisor in `start.ts` restarts the process. Stopping the node stops all processes.
  */
 import type { ProcessSpec } from "@phyxius/process";
-import type { HandoverWatch } from "../membership/handover.ts";
 import type { EvictionLog } from "../../storage/wal/eviction-log.ts";
-import type { Membership } from "../membership/membership.ts";
 import type { PolicyKit } from "../policy-kit.ts";
 import type { StatisticsReport } from "../../base/observe/statistics.ts";
 
@@ -15,8 +13,6 @@ export type BackgroundWork = "expiry" | "health" | "statistics" | "repair" | "hi
 export interface BackgroundKit extends PolicyKit {
   readonly hasFixedOwners: boolean;
   readonly endsWithOperations: boolean;
-  readonly membership: Membership;
-  readonly handover: HandoverWatch;
   /** Persists evictions. Undefined unless the node has both eviction and a write-ahead log. */
   readonly evictions?: EvictionLog | undefined;
   readonly statistics: () => StatisticsReport;
@@ -34,18 +30,20 @@ export type BackgroundProcess = ProcessSpec<Reminder, undefined, undefined>;
 /** The restart backoff. The work is never urgent, so it waits from one second up to half a minute. */
 const BACKOFF = { initial: 1000, max: 30_000, factor: 2 };
 
-export function createPeriodicProcess(options: {
+interface PeriodicWork {
   readonly name: BackgroundWork;
-  readonly emit: BackgroundKit["emit"];
   readonly reminder: string;
   readonly everyMs: number;
-  readonly firstMs: number;
+  /** The delay until the first round. Default: a random part of `everyMs`. */
+  readonly firstMs?: number;
   /** May return the delay until the next round, in milliseconds, to override `everyMs`. */
   readonly work: () => number | void;
   /** Called when the process fails, to cancel work that its next round would have finished. */
   readonly onFailure?: () => void;
-}): BackgroundProcess {
-  const { name, everyMs, firstMs, work, emit } = options;
+}
+
+export function createPeriodicProcess({ emit, random }: PolicyKit, options: PeriodicWork): BackgroundProcess {
+  const { name, everyMs, firstMs = somewhereWithin(everyMs, random), work } = options;
   const reminder: Reminder = { type: options.reminder };
   let hasFailed = false;
   return {

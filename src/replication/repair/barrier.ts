@@ -11,7 +11,7 @@
  * In that case all others must confirm that they still have the same fence.
  */
 import type { PolicyKit } from "../policy-kit.ts";
-import { isCount, isObject, replyTo } from "../policy-bodies.ts";
+import { isCount, isObject, policyRequest, replyTo } from "../policy-bodies.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { Json, PolicyReply, PolicyRequest, ReplyMessage } from "../../base/messages.ts";
 import type { BackgroundKit } from "./background.ts";
@@ -96,18 +96,15 @@ export class Barrier implements PendingCall {
     const over = this.over();
     if (over !== null) ignoreFinished(kit, over);
     const body: Json = over?.map(({ node, incarnation, request }) => [node, incarnation, request]) ?? null;
-    const { rpc, incarnation } = kit;
+    const { rpc } = kit;
     const others = this.others();
     const key = this.seal === null ? "" : FENCED;
     for (const node of others) {
       if (over === null ? this.marks.get(node)?.isOver === true : this.confirmed.has(node)) continue;
-      const request = rpc.nextRequest();
-      this.asked.set(request, node);
-      rpc.expect(request, this);
-      rpc.send(
-        node,
-        rpc.encode({ type: "policy", incarnation, request, kind: KIND, key, record: null, body }),
-      );
+      const message = policyRequest(kit, KIND, key, null, body);
+      this.asked.set(message.request, node);
+      rpc.expect(message.request, this);
+      rpc.send(node, rpc.encode(message));
     }
     for (const request of this.asked.keys()) {
       if (this.asked.size <= ASKED_MAX * others.length) break;

@@ -1,11 +1,6 @@
-import {
-  type BackgroundKit,
-  type BackgroundProcess,
-  createPeriodicProcess,
-  somewhereWithin,
-} from "./background.ts";
+import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } from "./background.ts";
 import { PAUSE_MS } from "./short-steps.ts";
-import { createTombstoneCollection, type CollectionStep } from "./tombstone-collection.ts";
+import { TombstoneCollector, type CollectionStep } from "./tombstone-collection.ts";
 import { sizeOf } from "../../base/hooks.ts";
 
 /**
@@ -15,21 +10,19 @@ import { sizeOf } from "../../base/hooks.ts";
 export function createExpiryProcess(kit: BackgroundKit): BackgroundProcess {
   const { timing, store } = kit;
   const recordsMax = sizeOf(kit.hooks, "recordsPerStep");
-  const step = kit.hasFixedOwners ? createTombstoneCollection(kit) : dropByTime;
+  const collector = kit.hasFixedOwners ? new TombstoneCollector(kit) : null;
 
   function dropByTime(): CollectionStep {
     const dropped = store.dropForgotten(recordsMax);
     return { dropped, isMore: dropped >= recordsMax };
   }
 
-  return createPeriodicProcess({
+  return createPeriodicProcess(kit, {
     name: "expiry",
-    emit: kit.emit,
     reminder: "cleanup_expired",
     everyMs: timing.expiryMs,
-    firstMs: somewhereWithin(timing.expiryMs, kit.random),
     work() {
-      const { dropped, isMore, isWaiting = false } = step();
+      const { dropped, isMore, isWaiting = false } = collector?.step() ?? dropByTime();
       // Report after each step, because the node may stop before the next one.
       if (dropped > 0) kit.emit({ type: "cache.cleanup.completed", operation: null, evictions: dropped });
       if (store.freeExpired(recordsMax) || (isMore && store.isHeapShort())) return 1;

@@ -3,12 +3,7 @@ import type { CheckedNode } from "../../base/observe/events.ts";
 import { type CacheState, withParts } from "../../base/state.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
 import { createNodeHealth, type NodeHealth } from "../../base/observe/node-health.ts";
-import {
-  type BackgroundKit,
-  type BackgroundProcess,
-  createPeriodicProcess,
-  somewhereWithin,
-} from "./background.ts";
+import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } from "./background.ts";
 
 type Peers = ReadonlyMap<string, number>;
 
@@ -66,12 +61,10 @@ export function createHealthProcess(
     for (const peer of peers.keys()) rpc.send(peer, frame);
   }
 
-  return createPeriodicProcess({
+  return createPeriodicProcess(kit, {
     name: "health",
-    emit: kit.emit,
     reminder: "health_check",
     everyMs: timing.healthMs,
-    firstMs: somewhereWithin(timing.healthMs, kit.random),
     work() {
       if (round !== null) {
         round.failSilent();

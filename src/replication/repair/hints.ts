@@ -2,12 +2,7 @@ import { sizeOf } from "../../base/hooks.ts";
 import { type CacheRecord, isForgotten } from "../../base/record.ts";
 import type { PendingCall } from "../../wire/transport/rpc.ts";
 import type { ReplyMessage } from "../../base/messages.ts";
-import {
-  type BackgroundKit,
-  type BackgroundProcess,
-  createPeriodicProcess,
-  somewhereWithin,
-} from "./background.ts";
+import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } from "./background.ts";
 import { IN_FLIGHT } from "../../base/in-flight.ts";
 
 /** A reachable replica should accept at least one hint (a write kept for a replica that missed it) within this many repair rounds. */
@@ -35,12 +30,10 @@ export function createHintsProcess(kit: BackgroundKit): BackgroundProcess {
     return false;
   }
 
-  return createPeriodicProcess({
+  return createPeriodicProcess(kit, {
     name: "hints",
-    emit: kit.emit,
     reminder: "hand_over_hints",
     everyMs: timing.repairMs,
-    firstMs: somewhereWithin(timing.repairMs, kit.random),
     work() {
       const before = round;
       const arriving = before?.end() ?? [];

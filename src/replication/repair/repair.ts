@@ -75,9 +75,8 @@ export function createRepairProcess(kit: BackgroundKit, host: RepairHost): Backg
     return nextMs;
   }
 
-  return createPeriodicProcess({
+  return createPeriodicProcess(kit, {
     name: "repair",
-    emit: kit.emit,
     reminder: "repair",
     everyMs: timing.repairMs,
     firstMs: catchUp.isDone() ? somewhereWithin(timing.repairMs, kit.random) : isOpen ? 1 : 0,

@@ -1,18 +1,10 @@
-import {
-  type BackgroundKit,
-  type BackgroundProcess,
-  createPeriodicProcess,
-  somewhereWithin,
-} from "./background.ts";
+import { type BackgroundKit, type BackgroundProcess, createPeriodicProcess } from "./background.ts";
 
 export function createStatisticsProcess(kit: BackgroundKit): BackgroundProcess {
-  const { statisticsMs } = kit.timing;
-  return createPeriodicProcess({
+  return createPeriodicProcess(kit, {
     name: "statistics",
-    emit: kit.emit,
     reminder: "aggregate_stats",
-    everyMs: statisticsMs,
-    firstMs: somewhereWithin(statisticsMs, kit.random),
+    everyMs: kit.timing.statisticsMs,
     work() {
       kit.emit({ type: "cache.stats.snapshot", operation: null, stats: kit.statistics() });
     },

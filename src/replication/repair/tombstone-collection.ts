@@ -44,16 +44,7 @@ export interface CollectionStep {
   readonly isWaiting?: boolean;
 }
 
-/**
- * Returns a function to call periodically. Each call takes a bounded step: it asks the replicas to confirm due tombstones, and
- * drops confirmed ones.
- */
-export function createTombstoneCollection(kit: BackgroundKit): () => CollectionStep {
-  const collector = new TombstoneCollector(kit);
-  return () => collector.step();
-}
-
-class TombstoneCollector {
+export class TombstoneCollector {
   private readonly kit: BackgroundKit;
   private readonly settled: SettledRecords;
   private readonly pageLength: number;
@@ -98,6 +89,7 @@ class TombstoneCollector {
     kit.onStop(() => this.giveUp());
   }
 
+  /** Call this periodically. It takes a bounded step: it asks the replicas to confirm due tombstones, and drops confirmed ones. */
   step(): CollectionStep {
     const { membership, catchUp, timing, clock } = this.kit;
     if (membership.configuration.previous !== null || !catchUp.isDone()) {
