@@ -5,6 +5,9 @@ import type { FrameWriter } from "./frame-writer.ts";
 import type { HeldVersion } from "../base/messages.ts";
 import { WireError } from "./wire-error.ts";
 
+type WriteField<Value> = (writer: FrameWriter, value: Value) => void;
+type ReadField<Value> = (reader: FrameReader) => Value;
+
 /** Written in place of a version's incarnation, which is never 0, to signal that a revision follows. */
 const REVISED = 0;
 /**
@@ -58,18 +61,36 @@ export function readCount(reader: FrameReader): number {
   return count;
 }
 
-export function writeHeldVersions(writer: FrameWriter, held: readonly HeldVersion[]): void {
-  writer.varint(held.length);
-  for (const { key, version } of held) {
-    writer.text(key);
-    writeVersion(writer, version);
-  }
+/** Writes the item count, followed by the items. */
+export function writeList<Item>(writer: FrameWriter, items: readonly Item[], write: WriteField<Item>): void {
+  writer.varint(items.length);
+  for (const item of items) write(writer, item);
 }
 
-export function readHeldVersions(reader: FrameReader): HeldVersion[] {
-  const held: HeldVersion[] = [];
-  for (let left = readCount(reader); left > 0; left--) {
-    held.push({ key: reader.text(), version: readVersion(reader) });
-  }
-  return held;
+export function readList<Item>(reader: FrameReader, read: ReadField<Item>): Item[] {
+  const items: Item[] = [];
+  for (let left = readCount(reader); left > 0; left--) items.push(read(reader));
+  return items;
+}
+
+/** Writes a flag, followed by the value unless it is null. */
+export function writeMaybe<Value>(writer: FrameWriter, value: Value | null, write: WriteField<Value>): void {
+  writer.byte(value === null ? 0 : 1);
+  if (value !== null) write(writer, value);
+}
+
+export function readMaybe<Value>(reader: FrameReader, read: ReadField<Value>): Value | null {
+  return reader.flag() ? read(reader) : null;
+}
+
+export const writeText: WriteField<string> = (writer, text) => writer.text(text);
+export const readText: ReadField<string> = (reader) => reader.text();
+
+export function writeHeldVersion(writer: FrameWriter, { key, version }: HeldVersion): void {
+  writer.text(key);
+  writeVersion(writer, version);
+}
+
+export function readHeldVersion(reader: FrameReader): HeldVersion {
+  return { key: reader.text(), version: readVersion(reader) };
 }

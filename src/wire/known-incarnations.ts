@@ -4,7 +4,7 @@
  *
  * All codecs share the caches. They affect no result, since lists are immutable and equal lists have equal bytes.
  */
-import { readCount } from "./fields.ts";
+import { readList } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { type KnownIncarnation, NO_INCARNATIONS } from "../base/messages.ts";
@@ -42,10 +42,7 @@ export function readKnown(reader: FrameReader): KnownIncarnations {
     if (reader.skips(entry.bytes)) return entry.known;
   }
   const start = reader.remaining();
-  const known: KnownIncarnation[] = [];
-  for (let left = readCount(reader); left > 0; left--) {
-    known.push({ node: reader.text(), incarnation: reader.varint() });
-  }
+  const known = readList(reader, (from) => ({ node: from.text(), incarnation: from.varint() }));
   read[nextSlot] = { bytes: reader.since(start), known };
   nextSlot = (nextSlot + 1) % SLOTS;
   return known;

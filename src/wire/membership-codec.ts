@@ -1,6 +1,14 @@
 import type { Proposal, Votes } from "../base/votes.ts";
 import { type Configuration, type Member } from "../base/configuration.ts";
-import { readCount, readVersion, writeVersion } from "./fields.ts";
+import {
+  readCount,
+  readMaybe,
+  readText,
+  readVersion,
+  writeMaybe,
+  writeText,
+  writeVersion,
+} from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
@@ -10,23 +18,13 @@ import { WireError } from "./wire-error.ts";
 export function writeConfiguration(writer: FrameWriter, { epoch, members, previous }: Configuration): void {
   writer.varint(epoch);
   writeMembers(writer, members);
-  writer.byte(previous === null ? 0 : 1);
-  if (previous !== null) writeMembers(writer, previous);
+  writeMaybe(writer, previous, writeMembers);
 }
 
 export function readConfiguration(reader: FrameReader): Configuration {
   const epoch = reader.varint();
   const members = readMembers(reader);
-  return { epoch, members, previous: reader.flag() ? readMembers(reader) : null };
-}
-
-export function writeMaybeConfiguration(writer: FrameWriter, configuration: Configuration | null): void {
-  writer.byte(configuration === null ? 0 : 1);
-  if (configuration !== null) writeConfiguration(writer, configuration);
-}
-
-export function readMaybeConfiguration(reader: FrameReader): Configuration | null {
-  return reader.flag() ? readConfiguration(reader) : null;
+  return { epoch, members, previous: readMaybe(reader, readMembers) };
 }
 
 /** Encodes a node's promised ballot and accepted proposal. This takes only one byte in the usual case that it has neither. */
@@ -57,8 +55,7 @@ function writeMembers(writer: FrameWriter, members: readonly Member[]): void {
   writer.varint(members.length);
   for (const { id, zone } of members) {
     writer.text(id);
-    writer.byte(zone === null ? 0 : 1);
-    if (zone !== null) writer.text(zone);
+    writeMaybe(writer, zone, writeText);
   }
 }
 
@@ -70,7 +67,7 @@ function readMembers(reader: FrameReader): readonly Member[] {
     if (before !== undefined && before.id >= id) {
       throw new WireError("malformed", "members that are not in the order of their ids");
     }
-    members.push({ id, zone: reader.flag() ? reader.text() : null });
+    members.push({ id, zone: readMaybe(reader, readText) });
   }
   if (members.length === 0) throw new WireError("malformed", "a configuration without members");
   return members;

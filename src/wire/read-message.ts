@@ -1,6 +1,5 @@
 /** Reads messages, field by field, in the order in which `write-message.ts` writes them. */
-import type { CacheRecord } from "../base/record.ts";
-import { readCount, readHeldVersions, readVersion } from "./fields.ts";
+import { readHeldVersion, readList, readMaybe, readText, readVersion } from "./fields.ts";
 import { readKnown } from "./known-incarnations.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import {
@@ -10,11 +9,11 @@ import {
   type ReplyMessage,
   type RequestMessage,
 } from "../base/messages.ts";
-import { readConfiguration, readMaybeConfiguration, readVotes } from "./membership-codec.ts";
+import { readConfiguration, readVotes } from "./membership-codec.ts";
 import { readPullCounter } from "./pull-counter.ts";
-import { readFinite, readMaybeRecord, readRecord } from "./record-codec.ts";
+import { readFinite, readRecord } from "./record-codec.ts";
 import { readStoreEnd } from "./store-end.ts";
-import { readBranches, readRanges } from "./tree-codec.ts";
+import { readBranch, readRange } from "./tree-codec.ts";
 import { TYPE_BYTES } from "./type-bytes.ts";
 import { WireError } from "./wire-error.ts";
 
@@ -48,30 +47,24 @@ function readRequest(
     case TYPE_BYTES.ping:
       return { type: "ping", incarnation, request };
     case TYPE_BYTES.tree:
-      return { type: "tree", incarnation, request, ranges: readRanges(reader) };
-    case TYPE_BYTES.fetch: {
-      const keys: string[] = [];
-      for (let left = readCount(reader); left > 0; left--) keys.push(reader.text());
-      return { type: "fetch", incarnation, request, keys };
-    }
+      return { type: "tree", incarnation, request, ranges: readList(reader, readRange) };
+    case TYPE_BYTES.fetch:
+      return { type: "fetch", incarnation, request, keys: readList(reader, readText) };
     case TYPE_BYTES.pull: {
-      const after = readMaybeText(reader);
-      const upTo = readMaybeText(reader);
-      return { type: "pull", incarnation, request, after, upTo, held: readHeldVersions(reader) };
+      const after = readMaybe(reader, readText);
+      const upTo = readMaybe(reader, readText);
+      return { type: "pull", incarnation, request, after, upTo, held: readList(reader, readHeldVersion) };
     }
-    case TYPE_BYTES.settle: {
-      const records: CacheRecord[] = [];
-      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
-      return { type: "settle", incarnation, request, records };
-    }
+    case TYPE_BYTES.settle:
+      return { type: "settle", incarnation, request, records: readList(reader, readRecord) };
     case TYPE_BYTES.forget:
-      return { type: "forget", incarnation, request, held: readHeldVersions(reader) };
+      return { type: "forget", incarnation, request, held: readList(reader, readHeldVersion) };
     case TYPE_BYTES.inform:
       return { type: "inform", incarnation, request, configuration: readConfiguration(reader) };
     case TYPE_BYTES.vote: {
       const epoch = reader.varint();
       const ballot = readVersion(reader);
-      const configuration = readMaybeConfiguration(reader);
+      const configuration = readMaybe(reader, readConfiguration);
       return { type: "vote", incarnation, request, epoch, ballot, configuration };
     }
     case TYPE_BYTES["take-over"]:
@@ -89,13 +82,12 @@ function readRequest(
     case TYPE_BYTES.policy: {
       const kind = reader.text();
       const key = reader.text();
-      const record = readMaybeRecord(reader);
+      const record = readMaybe(reader, readRecord);
       const body = readJson(reader);
       // An optional batch of records may follow, and it takes more than one byte. If at most one byte remains, there is no batch,
       // and the caller reads or rejects that byte.
       if (reader.remaining() <= 1) return { type: "policy", incarnation, request, kind, key, record, body };
-      const records: CacheRecord[] = [];
-      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
+      const records = readList(reader, readRecord);
       if (records.length === 0)
         throw new WireError("malformed", "an empty batch after the end of the message");
       return { type: "policy", incarnation, request, kind, key, record, body, records };
@@ -131,14 +123,14 @@ function readReply(reader: FrameReader, type: number, incarnation: number, reque
     }
     case TYPE_BYTES.pong:
       return { type: "pong", incarnation, request, requester, known };
-    case TYPE_BYTES["tree-reply"]:
-      return { type: "tree-reply", incarnation, request, requester, known, branches: readBranches(reader) };
+    case TYPE_BYTES["tree-reply"]: {
+      const branches = readList(reader, readBranch);
+      return { type: "tree-reply", incarnation, request, requester, known, branches };
+    }
     case TYPE_BYTES["pull-reply"]: {
-      const missing: string[] = [];
-      for (let left = readCount(reader); left > 0; left--) missing.push(reader.text());
-      const coveredTo = readMaybeText(reader);
-      const records: CacheRecord[] = [];
-      for (let left = readCount(reader); left > 0; left--) records.push(readRecord(reader));
+      const missing = readList(reader, readText);
+      const coveredTo = readMaybe(reader, readText);
+      const records = readList(reader, readRecord);
       const votes = readVotes(reader);
       const type = "pull-reply";
       const reply = {
@@ -155,8 +147,7 @@ function readReply(reader: FrameReader, type: number, incarnation: number, reque
       return reader.remaining() > 0 ? Object.assign(reply, readPullCounter(reader)) : reply;
     }
     case TYPE_BYTES["settle-reply"]: {
-      const refused: string[] = [];
-      for (let left = readCount(reader); left > 0; left--) refused.push(reader.text());
+      const refused = readList(reader, readText);
       return { type: "settle-reply", incarnation, request, requester, known, refused };
     }
     case TYPE_BYTES["vote-reply"]: {
@@ -188,7 +179,7 @@ function readReply(reader: FrameReader, type: number, incarnation: number, reque
       return { type: "renew-reply", ...head, channel: reader.varint(), sequence: reader.varint() };
     }
     case TYPE_BYTES["policy-reply"]: {
-      const record = readMaybeRecord(reader);
+      const record = readMaybe(reader, readRecord);
       return { type: "policy-reply", incarnation, request, requester, known, record, body: readJson(reader) };
     }
     default:
@@ -208,8 +199,4 @@ function readJson(reader: FrameReader): Json {
   } catch {
     throw new WireError("malformed", "the body of a policy's message is not JSON");
   }
-}
-
-function readMaybeText(reader: FrameReader): string | null {
-  return reader.flag() ? reader.text() : null;
 }

@@ -1,6 +1,6 @@
 import type { CacheRecord } from "../base/record.ts";
 import type { Version } from "../base/version.ts";
-import { readCount, readVersion, writeVersion } from "./fields.ts";
+import { readList, readVersion, writeList, writeVersion } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { WireError } from "./wire-error.ts";
@@ -25,9 +25,7 @@ export function writeRecord(writer: FrameWriter, record: ReferringRecord): void 
   if (value !== null) writer.text(value);
   writer.float64(record.expireAtMs);
   writer.varint(record.operation);
-  if (changes === undefined) return;
-  writer.varint(changes.length);
-  for (const change of changes) writeVersion(writer, change);
+  if (changes !== undefined) writeList(writer, changes, writeVersion);
 }
 
 export function readRecord(reader: FrameReader): ReferringRecord {
@@ -45,18 +43,8 @@ function readContent(reader: FrameReader, key: string, version: Version, form: n
   const expireAtMs = readFinite(reader, "an expiry");
   const operation = reader.varint();
   if ((form & HAS_CHANGES) === 0) return { key, version, value, expireAtMs, operation };
-  const changes: Version[] = [];
-  for (let left = readCount(reader); left > 0; left--) changes.push(readVersion(reader));
+  const changes = readList(reader, readVersion);
   return { key, version, value, expireAtMs, operation, changes };
-}
-
-export function writeMaybeRecord(writer: FrameWriter, record: CacheRecord | null): void {
-  writer.byte(record === null ? 0 : 1);
-  if (record !== null) writeRecord(writer, record);
-}
-
-export function readMaybeRecord(reader: FrameReader): CacheRecord | null {
-  return reader.flag() ? readRecord(reader) : null;
 }
 
 export function readFinite(reader: FrameReader, what: string): number {

@@ -1,46 +1,32 @@
 import { BRANCHES, DEPTH_MAX, type TreePath } from "../base/tree-path.ts";
-import { readCount, readHeldVersions, writeHeldVersions } from "./fields.ts";
+import { readHeldVersion, readList, writeHeldVersion, writeList } from "./fields.ts";
 import type { FrameReader } from "./frame-reader.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import type { TreeBranch, TreeRange } from "../base/messages.ts";
 import { WireError } from "./wire-error.ts";
 
-export function writeRanges(writer: FrameWriter, ranges: readonly TreeRange[]): void {
-  writer.varint(ranges.length);
-  for (const range of ranges) {
-    writePath(writer, range);
-    writer.varint(range.digest);
-  }
+export function writeRange(writer: FrameWriter, range: TreeRange): void {
+  writePath(writer, range);
+  writer.varint(range.digest);
 }
 
-export function readRanges(reader: FrameReader): TreeRange[] {
-  const ranges: TreeRange[] = [];
-  for (let left = readCount(reader); left > 0; left--) {
-    const { depth, bits } = readPath(reader);
-    ranges.push({ depth, bits, digest: reader.varint() });
-  }
-  return ranges;
+export function readRange(reader: FrameReader): TreeRange {
+  const { depth, bits } = readPath(reader);
+  return { depth, bits, digest: reader.varint() };
 }
 
-export function writeBranches(writer: FrameWriter, branches: readonly TreeBranch[]): void {
-  writer.varint(branches.length);
-  for (const branch of branches) {
-    writePath(writer, branch);
-    writer.byte(branch.digests.length === 0 ? 0 : 1);
-    for (const digest of branch.digests) writer.varint(digest);
-    writeHeldVersions(writer, branch.held);
-  }
+export function writeBranch(writer: FrameWriter, branch: TreeBranch): void {
+  writePath(writer, branch);
+  writer.byte(branch.digests.length === 0 ? 0 : 1);
+  for (const digest of branch.digests) writer.varint(digest);
+  writeList(writer, branch.held, writeHeldVersion);
 }
 
-export function readBranches(reader: FrameReader): TreeBranch[] {
-  const branches: TreeBranch[] = [];
-  for (let left = readCount(reader); left > 0; left--) {
-    const { depth, bits } = readPath(reader);
-    const digests: number[] = [];
-    if (reader.flag()) for (let branch = 0; branch < BRANCHES; branch++) digests.push(reader.varint());
-    branches.push({ depth, bits, digests, held: readHeldVersions(reader) });
-  }
-  return branches;
+export function readBranch(reader: FrameReader): TreeBranch {
+  const { depth, bits } = readPath(reader);
+  const digests: number[] = [];
+  if (reader.flag()) for (let branch = 0; branch < BRANCHES; branch++) digests.push(reader.varint());
+  return { depth, bits, digests, held: readList(reader, readHeldVersion) };
 }
 
 function writePath(writer: FrameWriter, { depth, bits }: TreePath): void {

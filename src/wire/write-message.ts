@@ -1,13 +1,13 @@
 /** Writes messages, field by field, in the order in which `read-message.ts` reads them. */
-import { writeHeldVersions, writeVersion } from "./fields.ts";
+import { writeHeldVersion, writeList, writeMaybe, writeText, writeVersion } from "./fields.ts";
 import { writeKnown } from "./known-incarnations.ts";
 import type { FrameWriter } from "./frame-writer.ts";
 import { isReply, type Message, type ReplyMessage, type RequestMessage } from "../base/messages.ts";
-import { writeConfiguration, writeMaybeConfiguration, writeVotes } from "./membership-codec.ts";
-import { writeMaybeRecord, writeRecord } from "./record-codec.ts";
+import { writeConfiguration, writeVotes } from "./membership-codec.ts";
+import { writeRecord } from "./record-codec.ts";
 import { writePullCounter } from "./pull-counter.ts";
 import { writeStoreEnd } from "./store-end.ts";
-import { writeBranches, writeRanges } from "./tree-codec.ts";
+import { writeBranch, writeRange } from "./tree-codec.ts";
 import { TYPE_BYTES } from "./type-bytes.ts";
 
 export function writeMessage(writer: FrameWriter, message: Message): void {
@@ -33,23 +33,21 @@ function writeRequest(writer: FrameWriter, message: RequestMessage): void {
     case "ping":
       break;
     case "tree":
-      writeRanges(writer, message.ranges);
+      writeList(writer, message.ranges, writeRange);
       break;
     case "fetch":
-      writer.varint(message.keys.length);
-      for (const key of message.keys) writer.text(key);
+      writeList(writer, message.keys, writeText);
       break;
     case "pull":
-      writeMaybeText(writer, message.after);
-      writeMaybeText(writer, message.upTo);
-      writeHeldVersions(writer, message.held);
+      writeMaybe(writer, message.after, writeText);
+      writeMaybe(writer, message.upTo, writeText);
+      writeList(writer, message.held, writeHeldVersion);
       break;
     case "settle":
-      writer.varint(message.records.length);
-      for (const record of message.records) writeRecord(writer, record);
+      writeList(writer, message.records, writeRecord);
       break;
     case "forget":
-      writeHeldVersions(writer, message.held);
+      writeList(writer, message.held, writeHeldVersion);
       break;
     case "inform":
       writeConfiguration(writer, message.configuration);
@@ -57,7 +55,7 @@ function writeRequest(writer: FrameWriter, message: RequestMessage): void {
     case "vote":
       writer.varint(message.epoch);
       writeVersion(writer, message.ballot);
-      writeMaybeConfiguration(writer, message.configuration);
+      writeMaybe(writer, message.configuration, writeConfiguration);
       break;
     case "take-over":
       writer.varint(message.epoch);
@@ -77,11 +75,10 @@ function writeRequest(writer: FrameWriter, message: RequestMessage): void {
     case "policy":
       writer.text(message.kind);
       writer.text(message.key);
-      writeMaybeRecord(writer, message.record);
+      writeMaybe(writer, message.record, writeRecord);
       writer.text(JSON.stringify(message.body));
       if (message.records === undefined || message.records.length === 0) break;
-      writer.varint(message.records.length);
-      for (const record of message.records) writeRecord(writer, record);
+      writeList(writer, message.records, writeRecord);
       break;
   }
 }
@@ -106,20 +103,17 @@ function writeReply(writer: FrameWriter, message: ReplyMessage): void {
     case "pong":
       break;
     case "tree-reply":
-      writeBranches(writer, message.branches);
+      writeList(writer, message.branches, writeBranch);
       break;
     case "pull-reply":
-      writer.varint(message.missing.length);
-      for (const node of message.missing) writer.text(node);
-      writeMaybeText(writer, message.coveredTo);
-      writer.varint(message.records.length);
-      for (const record of message.records) writeRecord(writer, record);
+      writeList(writer, message.missing, writeText);
+      writeMaybe(writer, message.coveredTo, writeText);
+      writeList(writer, message.records, writeRecord);
       writeVotes(writer, message.votes);
       writePullCounter(writer, message);
       break;
     case "settle-reply":
-      writer.varint(message.refused.length);
-      for (const key of message.refused) writer.text(key);
+      writeList(writer, message.refused, writeText);
       break;
     case "vote-reply":
       writer.byte(message.isGranted ? 1 : 0);
@@ -140,13 +134,8 @@ function writeReply(writer: FrameWriter, message: ReplyMessage): void {
       writer.varint(message.sequence);
       break;
     case "policy-reply":
-      writeMaybeRecord(writer, message.record);
+      writeMaybe(writer, message.record, writeRecord);
       writer.text(JSON.stringify(message.body));
       break;
   }
-}
-
-function writeMaybeText(writer: FrameWriter, value: string | null): void {
-  writer.byte(value === null ? 0 : 1);
-  if (value !== null) writer.text(value);
 }
