@@ -303,38 +303,22 @@ export type Message = RequestMessage | ReplyMessage;
 
 export const NO_INCARNATIONS: readonly KnownIncarnation[] = [];
 
+const REPLY_TYPES: Readonly<Record<ReplyMessage["type"], true>> = {
+  "read-reply": true,
+  "store-reply": true,
+  pong: true,
+  "pull-reply": true,
+  "vote-reply": true,
+  configuration: true,
+  "watch-reply": true,
+  "renew-reply": true,
+  "tree-reply": true,
+  "settle-reply": true,
+  "policy-reply": true,
+};
+
 export function isReply(message: Message): message is ReplyMessage {
-  switch (message.type) {
-    case "read":
-    case "store":
-    case "erase":
-    case "ping":
-    case "pull":
-    case "inform":
-    case "vote":
-    case "take-over":
-    case "watch":
-    case "renew":
-    case "invalidate":
-    case "tree":
-    case "fetch":
-    case "settle":
-    case "forget":
-    case "policy":
-      return false;
-    case "read-reply":
-    case "store-reply":
-    case "pong":
-    case "pull-reply":
-    case "vote-reply":
-    case "configuration":
-    case "watch-reply":
-    case "renew-reply":
-    case "tree-reply":
-    case "settle-reply":
-    case "policy-reply":
-      return true;
-  }
+  return Object.hasOwn(REPLY_TYPES, message.type);
 }
 
 /** The `kind` of a policy request that carries a question: see `src/operations/questions.ts`. */

@@ -1,4 +1,5 @@
-import { createServer, type Server } from "node:http";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import type { Registry } from "prom-client";
 import { PendingSockets } from "../cluster/pending-sockets.ts";
 import { errorCode } from "../storage/wal/error-code.ts";
@@ -48,15 +49,10 @@ export async function startHealth(host: string, port: number): Promise<Health> {
   }
 
   const health: Health = {
-    port: portOf(server),
+    port: (server.address() as AddressInfo).port,
     problem: () => "the node is starting",
     metrics: null,
     close: () => server.close(),
   };
   return health;
-}
-
-function portOf(server: Server): number {
-  const address = server.address();
-  return typeof address === "object" && address !== null ? address.port : 0;
 }

@@ -13,7 +13,7 @@ import {
   readAuditLog,
   requireFilters,
 } from "../base/observe/audit-log.ts";
-import { createLatencies, type Latencies, type LatencyReports } from "../base/observe/latencies.ts";
+import { Latencies, type LatencyReports } from "../base/observe/latencies.ts";
 import type { StatisticsReport } from "../base/observe/statistics.ts";
 import type { EventFilters, EventListener } from "../base/observe/subscriptions.ts";
 import { type CacheState, reportStatistics } from "../base/state.ts";
@@ -194,7 +194,7 @@ export function createCacheOf(parts: NodeParts, options: CacheOptions): Cache {
 
 export function cacheOf(parts: NodeParts, node: CacheNode, resolved: ResolvedOptions): Cache {
   const { limits, timing } = resolved;
-  const latencies = createLatencies();
+  const latencies = new Latencies();
   const { requireRunning, stop } = createLifecycle(node);
   const keyed = createKeyedParts(parts, node, resolved, latencies, requireRunning);
   const { client, generations } = keyed;

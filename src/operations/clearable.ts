@@ -8,7 +8,7 @@
  */
 import { requireDeadline, requireKey } from "../base/arguments.ts";
 import { AbortedError, UnavailableError } from "../base/errors.ts";
-import { createAborts } from "./aborts.ts";
+import { Aborts } from "./aborts.ts";
 import { CallTime } from "./call-time.ts";
 import { createClearableReads } from "./clearable-reads.ts";
 import type { KeyedOperations } from "./keyed-operations.ts";
@@ -125,7 +125,7 @@ function createClearableLoads(parts: KeyedParts, views: GenerationViews, name: s
   const { resolved } = parts;
   const { deadlineMs: usualMs } = resolved.timing;
   const { latest, present, mayBeOutdated, unknown } = views;
-  const aborts = createAborts();
+  const aborts = new Aborts();
 
   async function viewFor(waitsForGone: boolean, deadlineMs?: number): Promise<KeyedOperations> {
     return (mayBeOutdated() ? latest() : await present(deadlineMs, waitsForGone)).keyed;

@@ -1,5 +1,5 @@
 import { sizeOf } from "../base/hooks.ts";
-import { type RunLoader, createRunLoader, type LoaderResult } from "./run-loader.ts";
+import { type LoaderResult, runLoader } from "./run-loader.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import { countLoadError, countLoading, failureKind } from "../base/observe/counting.ts";
 import { LoadError, LoadShedError, messageOf, StoppedError, UnavailableError } from "../base/errors.ts";
@@ -7,7 +7,7 @@ import { type GenerationNow, generationsOf } from "./tags.ts";
 import { createLoadFailures, type LoadFailures } from "./load-failures.ts";
 import { LoadLimiter } from "./load-limiter.ts";
 import type { LoadRequest } from "./load-request.ts";
-import { createLoadWaits, type LoadWaits } from "./load-waits.ts";
+import { LoadWaits } from "./load-waits.ts";
 import type { Found } from "../policies/policy.ts";
 import type { PendingOperation } from "../replication/operation.ts";
 import type { Limits } from "../base/options.ts";
@@ -75,7 +75,6 @@ export class Flights {
   private readonly node: OperationHost;
   private readonly client: ClientOperations;
   private readonly options: FlightsOptions;
-  private readonly runLoader: RunLoader;
 
   constructor(node: OperationHost, client: ClientOperations, options: FlightsOptions) {
     const { clock, hooks } = node;
@@ -83,11 +82,10 @@ export class Flights {
     this.node = node;
     this.client = client;
     this.options = options;
-    this.waits = createLoadWaits(hooks);
+    this.waits = new LoadWaits(hooks);
     this.failures = createLoadFailures(clock, sizeOf(hooks, "failedLoads"));
     const limiter = Number.isFinite(limits.loadsMax) ? new LoadLimiter(limits, this.waits) : null;
     this.limiter = limiter;
-    this.runLoader = createRunLoader(node, this.waits, limits);
     if (limiter !== null) hooks.holds?.("entries of the load limiter", () => limiter.size());
     hooks.holds?.("failed loads beyond the limit", this.failures.excess);
   }
@@ -122,7 +120,7 @@ export class Flights {
         request.onWait();
         await turn;
       }
-      given = await this.runLoader(request, flight);
+      given = await runLoader(node, this.waits, this.options.limits, request, flight);
       this.failures.forget(key);
     } catch (error) {
       this.recordFailure(request, id, error);

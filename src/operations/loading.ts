@@ -12,7 +12,7 @@
  * might overwrite a newer one.
  */
 import { EffectInterruptedError, EffectTimeoutError } from "@phyxius/effect";
-import { createAborts } from "./aborts.ts";
+import { Aborts } from "./aborts.ts";
 import type { ClientOperations } from "./client-operations.ts";
 import {
   AbortedError,
@@ -87,7 +87,7 @@ class SharedLoads {
   /** The deadline of each read from the cache. */
   private readonly operationMs: number;
   private readonly loadStates = new Map<string, KeyLoadState>();
-  private readonly aborts = createAborts();
+  private readonly aborts = new Aborts();
   private lastFlight = 0;
 
   constructor(node: OperationHost, client: ClientOperations, flights: Flights, operationMs: number) {

@@ -16,43 +16,38 @@ export interface LoaderResult {
 }
 
 /** Runs a request's loader under its time limit. `load` numbers the load. Rejects with a `LoadError` or a `StoppedError`. */
-export type RunLoader = (request: LoadRequest, load: number) => Promise<LoaderResult>;
-
-export function createRunLoader(
+export async function runLoader(
   { operations, values }: Pick<OperationHost, "operations" | "values">,
   waits: LoadWaits,
   limits: Limits,
-): RunLoader {
-  function ttlOf({ ttlMs }: LoadRequest, value: unknown): number {
-    if (typeof ttlMs === "number") return ttlMs;
-    const decidedMs: unknown = ttlMs(value);
-    if (decidedMs === recordedTtlMs(Number.POSITIVE_INFINITY)) return decidedMs;
-    requireSpan("what ttlMs gives", decidedMs, limits);
-    return decidedMs;
+  request: LoadRequest,
+  load: number,
+): Promise<LoaderResult> {
+  const { key, loader, loadMs, negativeTtlMs } = request;
+  let value: unknown;
+  try {
+    value = await waits.run(load, () => operations.aside(loadMs, async () => loader(key)));
+  } catch (error) {
+    if (error instanceof EffectTimeoutError) {
+      throw new LoadError(`the loader of ${keyText(key)} took longer than ${loadMs} ms (loadMs)`, error);
+    }
+    if (error instanceof EffectInterruptedError) throw new StoppedError();
+    throw new LoadError(`the loader of ${keyText(key)} failed: ${messageOf(error)}`, error);
+  } finally {
+    waits.ended(load);
   }
+  if (value === undefined) return { json: null, ttlMs: negativeTtlMs };
+  try {
+    return { json: values.encode(value), ttlMs: ttlOf(request, value, limits) };
+  } catch (error) {
+    throw new LoadError(`the loader of ${keyText(key)} gave what cannot be kept: ${messageOf(error)}`, error);
+  }
+}
 
-  return async (request, load) => {
-    const { key, loader, loadMs, negativeTtlMs } = request;
-    let value: unknown;
-    try {
-      value = await waits.run(load, () => operations.aside(loadMs, async () => loader(key)));
-    } catch (error) {
-      if (error instanceof EffectTimeoutError) {
-        throw new LoadError(`the loader of ${keyText(key)} took longer than ${loadMs} ms (loadMs)`, error);
-      }
-      if (error instanceof EffectInterruptedError) throw new StoppedError();
-      throw new LoadError(`the loader of ${keyText(key)} failed: ${messageOf(error)}`, error);
-    } finally {
-      waits.ended(load);
-    }
-    if (value === undefined) return { json: null, ttlMs: negativeTtlMs };
-    try {
-      return { json: values.encode(value), ttlMs: ttlOf(request, value) };
-    } catch (error) {
-      throw new LoadError(
-        `the loader of ${keyText(key)} gave what cannot be kept: ${messageOf(error)}`,
-        error,
-      );
-    }
-  };
+function ttlOf({ ttlMs }: LoadRequest, value: unknown, limits: Limits): number {
+  if (typeof ttlMs === "number") return ttlMs;
+  const decidedMs: unknown = ttlMs(value);
+  if (decidedMs === recordedTtlMs(Number.POSITIVE_INFINITY)) return decidedMs;
+  requireSpan("what ttlMs gives", decidedMs, limits);
+  return decidedMs;
 }

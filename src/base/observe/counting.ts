@@ -34,65 +34,51 @@ export class FrequentCounts {
   deref(): CacheState {
     const current = this.state.deref();
     if (this.hits + this.misses + this.writes === 0) return current;
-    const stats = copyOfStatistics(current.stats);
-    stats.hits += this.hits;
-    stats.misses += this.misses;
-    stats.writes += this.writes;
+    const { stats } = current;
+    const next = withStats(current, {
+      hits: stats.hits + this.hits,
+      misses: stats.misses + this.misses,
+      writes: stats.writes + this.writes,
+    });
     this.hits = this.misses = this.writes = 0;
-    return this.state.reset(withStats(current, stats));
+    return this.state.reset(next);
   }
 }
 
 export function countGetError(state: CacheState, kind: FailureKind): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.failures = oneMore(stats.failures, kind);
-  stats.getErrors++;
-  return withStats(state, stats);
+  const { failures, getErrors } = state.stats;
+  return withStats(state, { failures: oneMore(failures, kind), getErrors: getErrors + 1 });
 }
 
 export function countWriteError(state: CacheState, kind: FailureKind): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.failures = oneMore(stats.failures, kind);
-  stats.writeErrors++;
-  return withStats(state, stats);
+  const { failures, writeErrors } = state.stats;
+  return withStats(state, { failures: oneMore(failures, kind), writeErrors: writeErrors + 1 });
 }
 
 export function countEvictions(state: CacheState, evicted: number): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.evictions += evicted;
-  return withStats(state, stats);
+  return withStats(state, { evictions: state.stats.evictions + evicted });
 }
 
 export function countExpirations(state: CacheState, dropped: number): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.expirations += dropped;
-  return withStats(state, stats);
+  return withStats(state, { expirations: state.stats.expirations + dropped });
 }
 
 /** Counts a call that was rejected before it started, for example because of an invalid argument. */
 export function countRefusal(state: CacheState, kind: FailureKind): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.failures = oneMore(stats.failures, kind);
-  return withStats(state, stats);
+  return withStats(state, { failures: oneMore(state.stats.failures, kind) });
 }
 
 export function countRejectedFrame(state: CacheState, kind: RejectedFrameKind): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.rejectedFrames = oneMore(stats.rejectedFrames, kind);
-  return withStats(state, stats);
+  return withStats(state, { rejectedFrames: oneMore(state.stats.rejectedFrames, kind) });
 }
 
 export function countJournalError(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.journalErrors++;
-  return withStats(state, stats);
+  return withStats(state, { journalErrors: state.stats.journalErrors + 1 });
 }
 
 export function countLoading(state: CacheState, what: keyof LoadingCounts): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  const loading = stats.loading ?? NO_LOADING_COUNTS;
-  stats.loading = { ...loading, [what]: (loading[what] ?? 0) + 1 };
-  return withStats(state, stats);
+  const loading = state.stats.loading ?? NO_LOADING_COUNTS;
+  return withStats(state, { loading: { ...loading, [what]: (loading[what] ?? 0) + 1 } });
 }
 
 /** Counts a failed load, both as a load error and under its failure kind. */
@@ -101,16 +87,11 @@ export function countLoadError(state: CacheState, kind: FailureKind): CacheState
 }
 
 export function countStampAhead(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.stampsAhead = (stats.stampsAhead ?? 0) + 1;
-  return withStats(state, stats);
+  return withStats(state, { stampsAhead: (state.stats.stampsAhead ?? 0) + 1 });
 }
 
 export function countDiscard(state: CacheState, discard: Discard): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.discards = (stats.discards ?? 0) + 1;
-  stats.lastDiscard = discard;
-  return withStats(state, stats);
+  return withStats(state, { discards: (state.stats.discards ?? 0) + 1, lastDiscard: discard });
 }
 
 /** @param problem null when the node can write again */
@@ -118,52 +99,38 @@ export function withDiskProblem(
   state: CacheState,
   problem: Pick<DiskCounts, "problem" | "error"> | null,
 ): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  const { refused, failures, rewrites } = stats.disk ?? NO_DISK_COUNTS;
-  stats.disk = { refused, failures, rewrites, ...problem };
-  return withStats(state, stats);
+  const { refused, failures, rewrites } = state.stats.disk ?? NO_DISK_COUNTS;
+  return withStats(state, { disk: { refused, failures, rewrites, ...problem } });
 }
 
 export function countDisk(state: CacheState, what: "refused" | "failures" | "rewrites"): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  const disk = stats.disk ?? NO_DISK_COUNTS;
-  stats.disk = { ...disk, [what]: disk[what] + 1 };
-  return withStats(state, stats);
+  const disk = state.stats.disk ?? NO_DISK_COUNTS;
+  return withStats(state, { disk: { ...disk, [what]: disk[what] + 1 } });
 }
 
 export function countConflict(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.conflicts = (stats.conflicts ?? 0) + 1;
-  return withStats(state, stats);
+  return withStats(state, { conflicts: (state.stats.conflicts ?? 0) + 1 });
 }
 
 export function countPolicyError(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  stats.policyErrors = (stats.policyErrors ?? 0) + 1;
-  return withStats(state, stats);
+  return withStats(state, { policyErrors: (state.stats.policyErrors ?? 0) + 1 });
 }
 
 export function countTakeover(state: CacheState): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  const failover = stats.failover ?? NO_FAILOVER_COUNTS;
-  stats.failover = { ...failover, takeovers: failover.takeovers + 1 };
-  return withStats(state, stats);
+  const failover = state.stats.failover ?? NO_FAILOVER_COUNTS;
+  return withStats(state, { failover: { ...failover, takeovers: failover.takeovers + 1 } });
 }
 
 export function countDeposed(state: CacheState, writesLost: number): CacheState {
-  const stats = copyOfStatistics(state.stats);
-  const failover = stats.failover ?? NO_FAILOVER_COUNTS;
-  stats.failover = {
-    ...failover,
-    deposed: failover.deposed + 1,
-    writesLost: failover.writesLost + writesLost,
-  };
-  return withStats(state, stats);
+  const failover = state.stats.failover ?? NO_FAILOVER_COUNTS;
+  return withStats(state, {
+    failover: { ...failover, deposed: failover.deposed + 1, writesLost: failover.writesLost + writesLost },
+  });
 }
 
-function withStats(state: CacheState, stats: Statistics): CacheState {
+function withStats(state: CacheState, changes: Partial<Statistics>): CacheState {
   const next = copyOf(state);
-  next.stats = stats;
+  next.stats = Object.assign(copyOfStatistics(state.stats), changes);
   return next;
 }
 

@@ -181,7 +181,8 @@ export type CacheEvent =
 
 export type CacheEventType = CacheEvent["type"];
 
-const EDGES: Readonly<Record<CacheEventType, "start" | "end" | null>> = {
+/** Background events are left out, because they belong to no operation. */
+const EDGES: Readonly<Partial<Record<CacheEventType, "start" | "end" | null>>> = {
   "cache.get.started": "start",
   "cache.get.hit": "end",
   "cache.get.miss": "end",
@@ -208,27 +209,7 @@ const EDGES: Readonly<Record<CacheEventType, "start" | "end" | null>> = {
   "cache.node.error": null,
   "cache.replication.success": null,
   "cache.replication.failure": null,
-  "cache.policy.error": null,
-  "cache.node.failed": null,
-  "cache.failover.completed": null,
-  "cache.failover.deposed": null,
-  "cache.cleanup.completed": null,
-  "cache.node.incompatible": null,
-  "cache.health_check.failure": null,
-  "cache.health_check.completed": null,
-  "cache.background.failure": null,
-  "cache.background.restarted": null,
-  "cache.stats.snapshot": null,
-  "cache.membership.changed": null,
-  "cache.cluster.joined": null,
-  "cache.cluster.problem": null,
-  "cache.disk.opened": null,
-  "cache.data.discarded": null,
-  "cache.disk.full": null,
-  "cache.disk.writable": null,
-  "cache.disk.error": null,
-  "cache.disk.rewritten": null,
-};
+} satisfies Record<Exclude<CacheEvent, OfBackground>["type"], "start" | "end" | null>;
 
 /** Whether the filter selects the start or the end of any operation. */
 export function selectsOperations(part = ""): boolean {
@@ -237,5 +218,5 @@ export function selectsOperations(part = ""): boolean {
 
 /** Whether an entry opens an operation, closes it, or neither. */
 export function edgeOf(type: CacheEventType): "start" | "end" | null {
-  return EDGES[type];
+  return EDGES[type] ?? null;
 }

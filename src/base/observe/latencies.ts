@@ -18,12 +18,6 @@ export interface LatencyReport {
 /** A report for each kind of operation that has occurred. Failed and timed-out operations are included. */
 export type LatencyReports = Readonly<Partial<Record<OperationKind, LatencyReport>>>;
 
-export interface Latencies {
-  record(kind: OperationKind, durationMs: number): void;
-  /** Takes O(buckets) for each kind of operation that has occurred since the last report. */
-  report(): LatencyReports;
-}
-
 const BUCKET_BOUNDS_MS = [0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000];
 
 /** The durations of one kind of operation. The histogram gives quantiles, but its buckets do not end at round numbers. */
@@ -32,37 +26,34 @@ class Durations {
   /** One count for each bound, and one for all longer durations. */
   readonly counts = new Float64Array(BUCKET_BOUNDS_MS.length + 1);
   totalMs = 0;
+  /** The cached report, until the next sample. */
+  report: LatencyReport | null = null;
 
   record(durationMs: number): void {
     this.histogram.record(durationMs);
     this.totalMs += durationMs;
+    this.report = null;
     let bucket = 0;
     while (bucket < BUCKET_BOUNDS_MS.length && durationMs > (BUCKET_BOUNDS_MS[bucket] as number)) bucket++;
     this.counts[bucket] = (this.counts[bucket] as number) + 1;
   }
 }
 
-export function createLatencies(): Latencies {
-  const byKind = new Map<OperationKind, Durations>();
-  /** The cached report of each kind, until its next sample. */
-  const reported = new Map<OperationKind, LatencyReport>();
-  return {
-    record(kind, durationMs) {
-      let durations = byKind.get(kind);
-      if (durations === undefined) byKind.set(kind, (durations = new Durations()));
-      durations.record(durationMs);
-      reported.delete(kind);
-    },
-    report() {
-      const reports: Partial<Record<OperationKind, LatencyReport>> = {};
-      for (const [kind, durations] of byKind) {
-        let report = reported.get(kind);
-        if (report === undefined) reported.set(kind, (report = reportOf(durations)));
-        reports[kind] = report;
-      }
-      return reports;
-    },
-  };
+export class Latencies {
+  private readonly byKind = new Map<OperationKind, Durations>();
+
+  record(kind: OperationKind, durationMs: number): void {
+    let durations = this.byKind.get(kind);
+    if (durations === undefined) this.byKind.set(kind, (durations = new Durations()));
+    durations.record(durationMs);
+  }
+
+  /** Takes O(buckets) for each kind of operation that has occurred since the last report. */
+  report(): LatencyReports {
+    const reports: Partial<Record<OperationKind, LatencyReport>> = {};
+    for (const [kind, durations] of this.byKind) reports[kind] = durations.report ??= reportOf(durations);
+    return reports;
+  }
 }
 
 function reportOf({ histogram, counts, totalMs }: Durations): LatencyReport {

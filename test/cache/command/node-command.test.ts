@@ -1,6 +1,6 @@
 import { EventEmitter } from "node:events";
 import { expect, test, vi } from "vitest";
-import { createLatencies } from "../../../src/base/observe/latencies.ts";
+import { Latencies } from "../../../src/base/observe/latencies.ts";
 import { runNode } from "../../../src/command/node-command.ts";
 import { type Cache, createCache, createInMemoryNetwork, openCache } from "../../../src/index.ts";
 import { paxos } from "../../../src/policies/paxos.ts";
@@ -199,7 +199,7 @@ test("a node whose disk is full logs an error, counts rejected writes, and stays
 });
 
 test("/metrics exposes cumulative latency histogram buckets as well as quantiles", async () => {
-  const latencies = createLatencies();
+  const latencies = new Latencies();
   for (const durationMs of [0.5, 1, 3, 20_000]) latencies.record("get", durationMs);
   const cache = createCache({ policy: "paxos" });
   const measured = { ...cache, getStats: () => ({ ...cache.getStats(), latencies: latencies.report() }) };
