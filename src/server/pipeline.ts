@@ -1,6 +1,6 @@
 /** Tracks one connection's commands in flight. It limits their number, and writes their replies in request order. */
 import type { CommandWindow } from "./command-window.ts";
-import { failureOf } from "./commands/failures.ts";
+import { failureOf, orFailure } from "./commands/failures.ts";
 import type { Reply } from "./protocol/reply.ts";
 
 /** How a command may overlap with the other commands of its connection. */
@@ -26,7 +26,7 @@ export class LateReply {
 export type Started = Reply | Promise<Reply> | LateReply | Deferred;
 
 /** A command that must not take effect before the earlier ones have, such as PUBLISH. Later ones do not wait for it. */
-export type Deferred = () => Reply | Promise<Reply>;
+type Deferred = () => Reply | Promise<Reply>;
 
 interface PendingReply extends Pick<Overlap, "kind" | "cost"> {
   readonly bytes: number;
@@ -121,15 +121,7 @@ export class Pipeline {
       const next = places[this.passed];
       if (next === undefined || (next.deferred === null && next.reply === undefined)) return;
       this.passed++;
-      if (next.deferred !== null) this.expect(next, attempt(next.deferred));
+      if (next.deferred !== null) this.expect(next, orFailure(next.deferred));
     }
-  }
-}
-
-function attempt(deferred: Deferred): Reply | Promise<Reply> {
-  try {
-    return deferred();
-  } catch (error) {
-    return failureOf(error);
   }
 }

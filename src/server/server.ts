@@ -29,9 +29,9 @@ import { OUTPUT_BYTES_MAX, OutputBuffers } from "./output-buffers.ts";
 import { createPause } from "./pause.ts";
 import { createRates } from "./rates.ts";
 import { createKeptScripts } from "./scripts/kept-scripts.ts";
-import { createScriptRandom } from "./scripts/random.ts";
+import { ScriptRandom } from "./scripts/random.ts";
 import { trackedKeysOf } from "./tracking/client-keys.ts";
-import { createTracking } from "./tracking/tracking.ts";
+import { Tracking } from "./tracking/tracking.ts";
 import { TUNABLES } from "./tunables.ts";
 import { CommandStatistics } from "./command-statistics.ts";
 import { replicaOf } from "../node/replica.ts";
@@ -212,7 +212,7 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: ServerH
   const { cache, clock = createSystemClock(), password, databases = 16, clientsMax = CLIENTS_MAX } = options;
   const { processInfo = () => NO_PROCESS, settings = {}, notifyKeyspaceEvents } = options;
   const { splitTransactions = "warn", onWarning, outputBytesMax = OUTPUT_BYTES_MAX } = options;
-  const sequence = createScriptRandom();
+  const sequence = new ScriptRandom();
   const { random = () => sequence.next() } = options;
   const queues: KeyQueues[] = [];
   const { self } = cache;
@@ -233,7 +233,7 @@ function createHost(options: ServerOptions, endpoint: Endpoint, clients: ServerH
   const notifications = sharedPerNode(cache, createNotifications, clock, messages);
   notifications.start(notifyKeyspaceEvents);
   const scripts = sharedPerNode(cache, createKeptScripts);
-  const tracking = createTracking(cache, clock, clients);
+  const tracking = new Tracking(cache, clock, clients);
   const host: ServerHost = {
     cache,
     replica,

@@ -7,7 +7,7 @@ import { killedBy, lineOf, listedBy } from "./client-list.ts";
 import { requireName } from "./connection.ts";
 import { syntaxError } from "./failures.ts";
 import { countOf } from "./numbers.ts";
-import type { PlainCommands } from "./plain-command.ts";
+import { action, type PlainCommands } from "./plain-command.ts";
 import { timeoutMsOf } from "./server-commands.ts";
 import { withSubcommands } from "./subcommands.ts";
 import { TRACKING } from "./tracking.ts";
@@ -39,32 +39,23 @@ function wrongCount(name: string): Failure {
   return new Failure(`ERR unknown subcommand or wrong number of arguments for '${name}'. Try CLIENT HELP.`);
 }
 
-function requireSwitch(word: Text): Reply {
+const IGNORED_SWITCH = action(3, (_host, _client, [, , word = ""]) => {
   if (!/^O(?:N|FF)$/.test(optionOf(word))) throw syntaxError();
-  return OK;
-}
+});
 
 export const CLIENTS: PlainCommands = {
   CLIENT: withSubcommands("CLIENT", {
     ID: { arity: 2, run: (_host, client) => client.id },
     GETNAME: { arity: 2, run: (_host, { name }) => (name === "" ? null : name) },
-    SETNAME: {
-      arity: 3,
-      run(_host, client, [, , name = ""]) {
-        client.name = requireName(name);
-        return OK;
-      },
-    },
-    SETINFO: {
-      arity: 4,
-      run(_host, client, [, , field = "", value = ""]) {
-        const { library } = client;
-        if (optionOf(field) === "LIB-NAME") client.library = { ...library, name: requireName(value) };
-        else if (optionOf(field) === "LIB-VER") client.library = { ...library, version: requireName(value) };
-        else throw new Failure(`ERR Unrecognized option '${wordOf(field)}'`);
-        return OK;
-      },
-    },
+    SETNAME: action(3, (_host, client, [, , name = ""]) => {
+      client.name = requireName(name);
+    }),
+    SETINFO: action(4, (_host, client, [, , field = "", value = ""]) => {
+      const { library } = client;
+      if (optionOf(field) === "LIB-NAME") client.library = { ...library, name: requireName(value) };
+      else if (optionOf(field) === "LIB-VER") client.library = { ...library, version: requireName(value) };
+      else throw new Failure(`ERR Unrecognized option '${wordOf(field)}'`);
+    }),
     INFO: { arity: 2, run: (host, client) => new Verbatim("txt", `${lineOf(host, client)}\n`) },
     LIST: {
       arity: -2,
@@ -74,34 +65,20 @@ export const CLIENTS: PlainCommands = {
       },
     },
     KILL: { arity: -3, run: kill },
-    REPLY: {
-      arity: 3,
-      run(_host, client, [, , word = ""]) {
-        const repliesToSkip = REPLIES_TO_SKIP[optionOf(word)];
-        if (repliesToSkip === undefined) throw syntaxError();
-        client.repliesToSkip = repliesToSkip(client.repliesToSkip);
-        return OK;
-      },
-    },
-    PAUSE: {
-      arity: -3,
-      run({ pause }, _client, [, , time = "", mode = "ALL", ...more]) {
-        if (more.length > 0) throw wrongCount("PAUSE");
-        const kind = optionOf(mode);
-        if (kind !== "ALL" && kind !== "WRITE") {
-          throw new Failure("ERR CLIENT PAUSE mode must be WRITE or ALL");
-        }
-        pause.begin(kind === "ALL" ? "all" : "write", timeoutMsOf(time));
-        return OK;
-      },
-    },
-    UNPAUSE: {
-      arity: 2,
-      run({ pause }) {
-        pause.end();
-        return OK;
-      },
-    },
+    REPLY: action(3, (_host, client, [, , word = ""]) => {
+      const repliesToSkip = REPLIES_TO_SKIP[optionOf(word)];
+      if (repliesToSkip === undefined) throw syntaxError();
+      client.repliesToSkip = repliesToSkip(client.repliesToSkip);
+    }),
+    PAUSE: action(-3, ({ pause }, _client, [, , time = "", mode = "ALL", ...more]) => {
+      if (more.length > 0) throw wrongCount("PAUSE");
+      const kind = optionOf(mode);
+      if (kind !== "ALL" && kind !== "WRITE") {
+        throw new Failure("ERR CLIENT PAUSE mode must be WRITE or ALL");
+      }
+      pause.begin(kind === "ALL" ? "all" : "write", timeoutMsOf(time));
+    }),
+    UNPAUSE: action(2, ({ pause }) => pause.end()),
     UNBLOCK: {
       arity: -3,
       run(_host, _client, [, , id = "", reason = "TIMEOUT", ...more]) {
@@ -115,8 +92,8 @@ export const CLIENTS: PlainCommands = {
       },
     },
     // NO-EVICT and NO-TOUCH are accepted for compatibility, and have no effect.
-    "NO-EVICT": { arity: 3, run: (_host, _client, [, , word = ""]) => requireSwitch(word) },
-    "NO-TOUCH": { arity: 3, run: (_host, _client, [, , word = ""]) => requireSwitch(word) },
+    "NO-EVICT": IGNORED_SWITCH,
+    "NO-TOUCH": IGNORED_SWITCH,
     ...TRACKING,
   }),
 };

@@ -6,7 +6,7 @@ import { bytesOf, keyOf, optionOf, type Text, textOf } from "../text.ts";
 import { change, readEach } from "./execute.ts";
 import { NEVER } from "./expiry.ts";
 import { syntaxError } from "./failures.ts";
-import { type Common, commonOf, type Match } from "./longest-common.ts";
+import { commonOf, type Match } from "./longest-common.ts";
 import { countOf } from "./numbers.ts";
 import type { PlainCommands } from "./plain-command.ts";
 import { type Plan, reading, storing } from "./plan.ts";
@@ -72,9 +72,8 @@ function planBitOperation([, name = "", target = "", ...keys]: readonly Text[]):
 }
 
 interface LcsOptions {
-  readonly isLength: boolean;
-  readonly isIndexes: boolean;
-  readonly withLengths: boolean;
+  /** The options that take no argument. */
+  readonly names: ReadonlySet<string>;
   readonly lengthMin: number;
 }
 
@@ -90,23 +89,16 @@ function lcsOptionsOf(options: readonly Text[]): LcsOptions {
   if (names.has("LEN") && names.has("IDX")) {
     throw new Failure("ERR If you want both the length and indexes, please just use IDX.");
   }
-  return {
-    isLength: names.has("LEN"),
-    isIndexes: names.has("IDX"),
-    withLengths: names.has("WITHMATCHLEN"),
-    lengthMin,
-  };
+  return { names, lengthMin };
 }
 
-function answerOf(
-  { isLength, isIndexes, withLengths, lengthMin }: LcsOptions,
-  { text, matches }: Common,
-): Reply {
-  if (isLength) return text.length;
-  if (!isIndexes) return textOf(text);
+function answerOf({ names, lengthMin }: LcsOptions, [first, second]: readonly Buffer[]): Reply {
+  const { text, matches } = commonOf(first as Buffer, second as Buffer);
+  if (names.has("LEN")) return text.length;
+  if (!names.has("IDX")) return textOf(text);
   const rangesOf = ({ one, other, length }: Match): Reply => {
     const ranges = [one, other].map((start) => [start, start + length - 1]);
-    return withLengths ? [...ranges, length] : ranges;
+    return names.has("WITHMATCHLEN") ? [...ranges, length] : ranges;
   };
   const shown = matches.filter(({ length }) => length >= lengthMin).map(rangesOf);
   return new Pairs([
@@ -128,14 +120,11 @@ export const COMBINED_VALUES: PlainCommands = {
     keys: { first: 1, last: 2, step: 1 },
     async run(host, client, [, one = "", other = "", ...options]) {
       const question = lcsOptionsOf(options);
-      const [first, second] = (await valuesOf(host, client, [one, other])) as [Buffer, Buffer];
-      return answerOf(question, commonOf(first, second));
+      return answerOf(question, await valuesOf(host, client, [one, other]));
     },
     together(_host, _client, [, one = "", other = "", ...options]) {
       const question = lcsOptionsOf(options);
-      return reading([one, other], (slots) =>
-        answerOf(question, commonOf(...(slots.map(bytesIn) as [Buffer, Buffer]))),
-      );
+      return reading([one, other], (slots) => answerOf(question, slots.map(bytesIn)));
     },
   },
 };

@@ -47,10 +47,7 @@ export function createCommandTable(
     ...SNAPSHOT,
     ...WHOLE_DATABASE,
     ...createTransactions({ commandOf, run }),
-    ...createScripting(
-      (words) => commandOf(words)?.key ?? null,
-      (words) => commandOf(words) !== undefined,
-    ),
+    ...createScripting(commandOf),
     ...createCatalogue(() => [...new Set(commands.values())]),
   };
   const commands = new Map<string, Command>();

@@ -6,7 +6,7 @@ import { Failure, OK, Pairs, type Reply } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
 import { tunableOf, type Tunables } from "../tunables.ts";
 import { syntaxError } from "./failures.ts";
-import type { PlainCommands } from "./plain-command.ts";
+import { action, type PlainCommands } from "./plain-command.ts";
 import { withSubcommands } from "./subcommands.ts";
 
 const EVENTS = "notify-keyspace-events";
@@ -80,14 +80,10 @@ export const CONFIGURATION: PlainCommands = {
         return new Pairs(settingsOf(host).filter(([name]) => patterns.some((matches) => matches(name))));
       },
     },
-    RESETSTAT: {
-      arity: 2,
-      run({ counts, commandStats }) {
-        commandStats.reset();
-        for (const name of Object.keys(counts) as (keyof typeof counts)[]) counts[name] = 0;
-        return OK;
-      },
-    },
+    RESETSTAT: action(2, ({ counts, commandStats }) => {
+      commandStats.reset();
+      for (const name of Object.keys(counts) as (keyof typeof counts)[]) counts[name] = 0;
+    }),
     SET: { arity: -4, run: (host, _client, words) => configure(host, words) },
     REWRITE: { arity: 2, run: refuseChange },
   }),

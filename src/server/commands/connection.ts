@@ -5,7 +5,7 @@ import type { ProtocolVersion } from "../protocol/reply-writer.ts";
 import { optionOf, type Text, wordOf } from "../text.ts";
 import { syntaxError, wrongArity } from "./failures.ts";
 import { countOf, isInteger } from "./numbers.ts";
-import type { PlainCommands } from "./plain-command.ts";
+import { action, type PlainCommands } from "./plain-command.ts";
 import { REDIS_VERSION } from "../redis-version.ts";
 
 const PONG: Status = { status: "PONG" };
@@ -114,11 +114,7 @@ export const CONNECTION: PlainCommands = {
       return OK;
     },
   },
-  SELECT: {
-    arity: 2,
-    run(host, client, [, index = ""]) {
-      client.database = databaseOf(host, index);
-      return OK;
-    },
-  },
+  SELECT: action(2, (host, client, [, index = ""]) => {
+    client.database = databaseOf(host, index);
+  }),
 };

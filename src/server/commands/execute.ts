@@ -5,7 +5,7 @@ import type { KeyQueues, KeyStep } from "../key-queues.ts";
 import { Failure, type Reply } from "../protocol/reply.ts";
 import { keyOf, type Text, wordOf } from "../text.ts";
 import type { ClientKeys } from "../tracking/client-keys.ts";
-import { failureOf, wrongArity } from "./failures.ts";
+import { failureOf, orFailure, wrongArity } from "./failures.ts";
 import type { KeyCommand, Work } from "./key-command.ts";
 import { isChange, type PerKeyPlan } from "./plan.ts";
 import { changeEach, failureAmong } from "./several-changes.ts";
@@ -154,7 +154,10 @@ export async function runTogether(
     const added = key === firstKey ? keyless : [];
     const runAll = (slot: Slot): readonly Reply[] => {
       guard?.(slot);
-      return [...steps.map(({ part }) => attempt(part.work, slot)), ...added.map(({ join }) => join([]))];
+      return [
+        ...steps.map(({ part }) => orFailure(() => part.work(slot))),
+        ...added.map(({ join }) => join([])),
+      ];
     };
     try {
       const isRead = guard === null && steps.every(({ part }) => part.kind === "read");
@@ -179,12 +182,4 @@ export async function runTogether(
       join(own)
     );
   });
-}
-
-function attempt(work: Work, slot: Slot): Reply {
-  try {
-    return work(slot);
-  } catch (error) {
-    return failureOf(error);
-  }
 }

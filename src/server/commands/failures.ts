@@ -1,5 +1,5 @@
 /** Error replies, with the same wording as in Redis, because clients match on it. */
-import { CacheError } from "../../base/errors.ts";
+import { CacheError, messageOf } from "../../base/errors.ts";
 import { Failure } from "../protocol/reply.ts";
 
 /** The cluster did not acknowledge a command. Other failures, such as WRONGTYPE, are results of commands that have executed. */
@@ -28,7 +28,7 @@ export function invalidExpiry(name: string): Failure {
 export function failureOf(error: unknown): Failure {
   if (error instanceof Failure) return error;
   if (!(error instanceof CacheError)) {
-    return new Failure(`ERR ${error instanceof Error ? error.message : String(error)}`);
+    return new Failure(`ERR ${messageOf(error)}`);
   }
   const { code, message } = error;
   if (code === "unavailable" || code === "connection-reset" || code === "stopped") {
@@ -39,4 +39,13 @@ export function failureOf(error: unknown): Failure {
     return new StoreFailure(`OOM command not allowed when used memory > 'maxmemory': ${message}`);
   }
   return new StoreFailure(`ERR ${message}`);
+}
+
+/** Returns the result of `work`, or the error reply for what it throws. */
+export function orFailure<Result>(work: () => Result): Result | Failure {
+  try {
+    return work();
+  } catch (error) {
+    return failureOf(error);
+  }
 }

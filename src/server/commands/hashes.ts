@@ -3,7 +3,7 @@ import { Failure, OK, PairList, Pairs, type Reply } from "../protocol/reply.ts";
 import { bytesOf, optionOf, type Text, wordOf } from "../text.ts";
 import { reader, removeFrom, sample, sampleCountOf, scanner } from "./collection-commands.ts";
 import { syntaxError, wrongArity } from "./failures.ts";
-import type { KeyCommand, KeyCommands } from "./key-command.ts";
+import { type KeyCommand, type KeyCommands, writer } from "./key-command.ts";
 import { decimalSumOf, integerOf, isDecimal, isFiniteDecimal, isInteger, sumOf } from "./numbers.ts";
 
 function setter(answer: (added: number) => Reply): KeyCommand {
@@ -69,23 +69,13 @@ export const HASHES: KeyCommands = {
   },
   HSET: setter((added) => added),
   HMSET: setter(() => OK),
-  HSETNX: {
-    arity: 4,
-    kind: "write",
-    plan:
-      ([, , name = "", value = ""]) =>
-      (slot) => {
-        const hash = slot.collection("hash");
-        if (valueOf(hash, name) !== null) return 0;
-        slot.put("hset", withFields(hash, [[name, value]]));
-        return 1;
-      },
-  },
-  HDEL: {
-    arity: -3,
-    kind: "write",
-    plan: (words) => (slot) => removeFrom(slot, "hash", "hdel", words.slice(2)),
-  },
+  HSETNX: writer(4, (slot, [, , name = "", value = ""]) => {
+    const hash = slot.collection("hash");
+    if (valueOf(hash, name) !== null) return 0;
+    slot.put("hset", withFields(hash, [[name, value]]));
+    return 1;
+  }),
+  HDEL: writer(-3, (slot, words) => removeFrom(slot, "hash", "hdel", words.slice(2))),
   HINCRBY: counter("hincrby", (by) => {
     const addend = integerOf(by);
     return (held) => {

@@ -40,6 +40,11 @@ export interface KeyCommand {
 
 export type KeyCommands = Readonly<Record<string, KeyCommand>>;
 
+/** Creates a command that changes one key, and whose arguments need no validation before it runs. */
+export function writer(arity: number, change: (slot: Slot, words: readonly Text[]) => Reply): KeyCommand {
+  return { arity, kind: "write", plan: (words) => (slot) => change(slot, words) };
+}
+
 export function hasArity(words: readonly Text[], arity: number): boolean {
   return arity < 0 ? words.length >= -arity : words.length === arity;
 }

@@ -11,7 +11,7 @@ export interface Match {
   readonly length: number;
 }
 
-export interface Common {
+interface Common {
   readonly text: Uint8Array;
   /** The matching runs, from last to first. */
   readonly matches: readonly Match[];

@@ -13,8 +13,8 @@ import { databaseOf } from "./connection.ts";
 import { change, type Database } from "./execute.ts";
 import { expiryIn, optionsFor } from "./expiry.ts";
 import { failureOf, syntaxError, UncertainFailure } from "./failures.ts";
-import type { PlainCommands } from "./plain-command.ts";
-import { moving, type Plan, storing } from "./plan.ts";
+import { alwaysFailing, type PlainCommand, type PlainCommands } from "./plain-command.ts";
+import { moving, storing } from "./plan.ts";
 import { nextOf } from "./slot.ts";
 
 interface KeyLocation {
@@ -73,13 +73,11 @@ async function write(
   }
 }
 
-/** Removes the value if it still has this version. Otherwise reports whether the key was changed or deleted. */
-function removeVersion(from: KeyLocation, version: string | null): Promise<"removed" | "changed" | "gone"> {
+/** Removes the value if it still has this version. Resolves with false if the key was changed or deleted. */
+function removeVersion(from: KeyLocation, version: string | null): Promise<boolean> {
   return from.changes.keyed.updateEntry(from.key, (entry) => {
-    if (entry === undefined) return { result: "gone" };
-    return entry.version === version
-      ? { result: "removed", next: { value: undefined } }
-      : { result: "changed" };
+    if (entry === undefined || entry.version !== version) return { result: false };
+    return { result: true, next: { value: undefined } };
   });
 }
 
@@ -114,7 +112,7 @@ async function move(
       }
       copy = await write(to, entry, copy, isKept);
       if (copy === null) return "occupied";
-      if ((await removeVersion(from, entry.version)) !== "removed") continue;
+      if (!(await removeVersion(from, entry.version))) continue;
       const verb = from.database === to.database ? "rename" : "move";
       to.notify("new");
       from.notify(`${verb}_from`);
@@ -163,13 +161,22 @@ async function rename(
   return end === "moved";
 }
 
-function planRename([, source = "", target = ""]: readonly Text[], isKept: boolean): Plan {
-  return moving(source, target, (from, to) => {
-    if (from.isEmpty) throw new Failure("ERR no such key");
-    const isMoved = from !== to && (to.isEmpty || !isKept);
-    if (isMoved) from.renameTo(to);
-    return isKept ? Number(isMoved) : OK;
-  });
+/** Creates RENAME, or RENAMENX if an existing value at the destination `isKept`. */
+function renaming(isKept: boolean): PlainCommand {
+  const replyOf = (isMoved: boolean): Reply => (isKept ? Number(isMoved) : OK);
+  return {
+    arity: 3,
+    keys: { first: 1, last: 2, step: 1 },
+    isWrite: true,
+    run: (host, client, words) => rename(host, client, words, isKept).then(replyOf),
+    together: (_host, _client, [, source = "", target = ""]) =>
+      moving(source, target, (from, to) => {
+        if (from.isEmpty) throw new Failure("ERR no such key");
+        const isMoved = from !== to && (to.isEmpty || !isKept);
+        if (isMoved) from.renameTo(to);
+        return replyOf(isMoved);
+      }),
+  };
 }
 
 function copyOptionsOf(
@@ -190,20 +197,8 @@ function copyOptionsOf(
 }
 
 export const MOVES: PlainCommands = {
-  RENAME: {
-    arity: 3,
-    keys: { first: 1, last: 2, step: 1 },
-    isWrite: true,
-    run: (host, client, words) => rename(host, client, words, false).then(() => OK),
-    together: (_host, _client, words) => planRename(words, false),
-  },
-  RENAMENX: {
-    arity: 3,
-    keys: { first: 1, last: 2, step: 1 },
-    isWrite: true,
-    run: (host, client, words) => rename(host, client, words, true).then(Number),
-    together: (_host, _client, words) => planRename(words, true),
-  },
+  RENAME: renaming(false),
+  RENAMENX: renaming(true),
   COPY: {
     arity: -3,
     keys: { first: 1, last: 2, step: 1 },
@@ -235,12 +230,8 @@ export const MOVES: PlainCommands = {
       return (await move(from, to, true)) === "moved" ? 1 : 0;
     },
   },
-  SWAPDB: {
-    arity: 3,
-    run() {
-      throw new Failure(
-        "ERR SWAPDB is not supported, because each key is changed by itself; use SELECT in the clients instead",
-      );
-    },
-  },
+  SWAPDB: alwaysFailing(
+    3,
+    "ERR SWAPDB is not supported, because each key is changed by itself; use SELECT in the clients instead",
+  ),
 };

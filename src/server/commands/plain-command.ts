@@ -1,6 +1,6 @@
 import type { Client } from "../client.ts";
 import type { ServerHost } from "../host.ts";
-import type { Reply } from "../protocol/reply.ts";
+import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import type { Plan } from "./plan.ts";
 
@@ -45,3 +45,21 @@ export interface PlainCommand {
 }
 
 export type PlainCommands = Readonly<Record<string, PlainCommand>>;
+
+/** Creates a command that replies OK, unless `act` throws. `act` must be synchronous. */
+export function action(arity: number, act: (...args: Parameters<PlainCommand["run"]>) => void): PlainCommand {
+  return {
+    arity,
+    run(host, client, words) {
+      act(host, client, words);
+      return OK;
+    },
+  };
+}
+
+/** Creates a command that always replies with this error. */
+export function alwaysFailing(arity: number, message: string): PlainCommand {
+  return action(arity, () => {
+    throw new Failure(message);
+  });
+}

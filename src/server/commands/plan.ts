@@ -3,7 +3,7 @@ import type { Access } from "../../policies/transaction.ts";
 import type { KeyStep } from "../key-queues.ts";
 import type { Reply } from "../protocol/reply.ts";
 import { keyOf, type Text } from "../text.ts";
-import { failureOf } from "./failures.ts";
+import { failureOf, orFailure } from "./failures.ts";
 import type { Slot } from "./slot.ts";
 
 export interface KeyUse {
@@ -121,14 +121,7 @@ export function attempt<Result>(plan: Plan<Result>, slots: Slots): Result {
 export function inSequence(plans: readonly Plan[]): Plan<Reply[]> {
   return {
     uses: plans.flatMap(({ uses }) => uses),
-    run: (slots) =>
-      plans.map((plan) => {
-        try {
-          return attempt(plan, slots);
-        } catch (error) {
-          return failureOf(error);
-        }
-      }),
+    run: (slots) => plans.map((plan) => orFailure(() => attempt(plan, slots))),
   };
 }
 

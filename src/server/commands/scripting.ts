@@ -10,33 +10,26 @@ import type { RunCommand, Script } from "../scripts/interpreter.ts";
 import { sha1 } from "../digests.ts";
 import { keyOf, optionOf, type Text, wordOf } from "../text.ts";
 import { keyPlanOf } from "./batched-command.ts";
+import type { Command } from "./catalogue.ts";
 import { change, type CommandSources } from "./execute.ts";
 import { wrongArity } from "./failures.ts";
-import { hasArity, type KeyCommand } from "./key-command.ts";
+import { hasArity } from "./key-command.ts";
 import { countOf } from "./numbers.ts";
-import type { PlainCommand, PlainCommands } from "./plain-command.ts";
+import { alwaysFailing, type PlainCommand, type PlainCommands } from "./plain-command.ts";
 import { timeReply } from "./server-commands.ts";
 import type { Plan, Slots } from "./plan.ts";
 import { Slot } from "./slot.ts";
 import { withSubcommands } from "./subcommands.ts";
 import { unknownInScript } from "./unsupported.ts";
 
-interface CommandLookup {
-  readonly keyCommandOf: (words: readonly Text[]) => KeyCommand | null;
-  readonly isCommand: (words: readonly Text[]) => boolean;
-}
+type CommandLookup = (words: readonly Text[]) => Command | undefined;
 
 const SCRIPT_MANAGEMENT: PlainCommands = {
   FUNCTION: withSubcommands("FUNCTION", {
     // Functions cannot be loaded, so there is nothing to list or delete.
     LIST: { arity: -2, run: () => [] },
     FLUSH: { arity: -2, run: () => OK },
-    LOAD: {
-      arity: -3,
-      run() {
-        throw new Failure("ERR this server has scripts but no functions; use EVAL or SCRIPT LOAD");
-      },
-    },
+    LOAD: alwaysFailing(-3, "ERR this server has scripts but no functions; use EVAL or SCRIPT LOAD"),
   }),
   SCRIPT: withSubcommands("SCRIPT", {
     LOAD: {
@@ -61,31 +54,22 @@ const SCRIPT_MANAGEMENT: PlainCommands = {
         return OK;
       },
     },
-    KILL: {
-      arity: 2,
-      run() {
-        throw new Failure("NOTBUSY No scripts in execution right now.");
-      },
-    },
+    KILL: alwaysFailing(2, "NOTBUSY No scripts in execution right now."),
   }),
 };
 
-export function createScripting(
-  keyCommandOf: (words: readonly Text[]) => KeyCommand | null,
-  isCommand: (words: readonly Text[]) => boolean,
-): PlainCommands {
-  const lookup: CommandLookup = { keyCommandOf, isCommand };
+export function createScripting(commandOf: CommandLookup): PlainCommands {
   const evaluate: PlainCommand = {
     arity: -3,
     isWrite: true,
     keys: { first: 3, last: "counted", step: 1 },
     run(host, client, words) {
-      const plan = planScript(lookup, host, words, false);
+      const plan = planScript(commandOf, host, words, false);
       return plan instanceof Promise
         ? plan.then((found) => runPlan(host, client, found))
         : runPlan(host, client, plan);
     },
-    together: (host, _client, words) => planScript(lookup, host, words, host.batches.areAtomic),
+    together: (host, _client, words) => planScript(commandOf, host, words, host.batches.areAtomic),
   };
 
   return {
@@ -103,7 +87,7 @@ export function createScripting(
  * @param isReader whether write commands are rejected
  */
 function commandsOn(
-  { keyCommandOf, isCommand }: CommandLookup,
+  commandOf: CommandLookup,
   slots: Slots,
   keys: ReadonlySet<string>,
   { expiryClock, random }: CommandSources,
@@ -118,8 +102,8 @@ function commandsOn(
       if (words.length > 2) throw wrongArity("ping");
       return words[1] ?? { status: "PONG" };
     }
-    const command = keyCommandOf(words);
-    if (command === null) throw unknownInScript(words[0] as Text, isCommand(words));
+    const command = commandOf(words)?.key ?? null;
+    if (command === null) throw unknownInScript(words[0] as Text, commandOf(words) !== undefined);
     if (!hasArity(words, command.arity)) {
       throw new Failure("ERR Wrong number of args calling Redis command from script");
     }
@@ -135,7 +119,7 @@ function commandsOn(
 }
 
 function planScript(
-  lookup: CommandLookup,
+  commandOf: CommandLookup,
   host: ServerHost,
   words: readonly Text[],
   areAtomic: boolean,
@@ -165,9 +149,9 @@ function planScript(
     const plan: Plan = {
       uses: Array.from(keys, (key) => ({ key, kind: isReader ? "read" : "write" })),
       run(slots) {
-        const runCommand = commandsOn(lookup, slots, keys, host, isReader);
+        const runCommand = commandsOn(commandOf, slots, keys, host, isReader);
         return script.run(given, args, (called) => {
-          if ((lookup.keyCommandOf(called)?.kind ?? "write") !== "write")
+          if ((commandOf(called)?.key?.kind ?? "write") !== "write")
             for (const use of plan.uses) use.isSeen = true;
           return runCommand(called);
         });

@@ -2,7 +2,7 @@
 import { Failure, OK, type Reply } from "../protocol/reply.ts";
 import { type Text, wordOf } from "../text.ts";
 import { countOf } from "./numbers.ts";
-import type { PlainCommands } from "./plain-command.ts";
+import { action, type PlainCommands } from "./plain-command.ts";
 import { withSubcommands } from "./subcommands.ts";
 
 /** The reply to TIME: the Unix time in seconds, and the microseconds within that second. */
@@ -33,13 +33,7 @@ export const SERVER_COMMANDS: PlainCommands = {
       return 0;
     },
   },
-  MONITOR: {
-    arity: 1,
-    run({ monitors }, client) {
-      monitors.add(client);
-      return OK;
-    },
-  },
+  MONITOR: action(1, ({ monitors }, client) => monitors.add(client)),
   SLOWLOG: withSubcommands("SLOWLOG", {
     LEN: { arity: 2, run: () => 0 },
     GET: { arity: -2, run: () => [] },

@@ -3,7 +3,7 @@ import { Failure, Members } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import { reader, removeFrom, sample, sampleCountOf, scanner } from "./collection-commands.ts";
 import { syntaxError } from "./failures.ts";
-import type { KeyCommands } from "./key-command.ts";
+import { type KeyCommands, writer } from "./key-command.ts";
 import { countOf, isInteger } from "./numbers.ts";
 import type { Slot } from "./slot.ts";
 
@@ -15,12 +15,8 @@ export function addTo(slot: Slot, members: readonly Text[]): number {
 }
 
 export const SETS: KeyCommands = {
-  SADD: { arity: -3, kind: "write", plan: (words) => (slot) => addTo(slot, words.slice(2)) },
-  SREM: {
-    arity: -3,
-    kind: "write",
-    plan: (words) => (slot) => removeFrom(slot, "set", "srem", words.slice(2)),
-  },
+  SADD: writer(-3, (slot, words) => addTo(slot, words.slice(2))),
+  SREM: writer(-3, (slot, words) => removeFrom(slot, "set", "srem", words.slice(2))),
   SCARD: reader("set", 2, ({ size }) => size),
   SMEMBERS: reader("set", 2, (set) => new Members(namesOf(set))),
   SISMEMBER: reader("set", 3, (set, [member = ""]) => Number(valueOf(set, member) !== null)),

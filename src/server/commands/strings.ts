@@ -5,7 +5,7 @@ import { boundedCounter, putCount } from "./bounded-counter.ts";
 import { NEVER } from "./expiry.ts";
 import { expiryOf, type ExpiryOption, expiryOptionAt } from "./expiry-options.ts";
 import { wrongArity } from "./failures.ts";
-import type { KeyCommand, KeyCommands } from "./key-command.ts";
+import { type KeyCommand, type KeyCommands, writer } from "./key-command.ts";
 import { countOf, decimalSumOf, integerOf, negated, sumOf } from "./numbers.ts";
 import { requireLength, paddedCopy } from "./string-length.ts";
 import { deleteIf, set } from "./set.ts";
@@ -29,6 +29,12 @@ function add(slot: Slot, addend: bigint): bigint {
   const total = sumOf(text === null ? 0n : integerOf(text), addend);
   putCount(slot, total);
   return total;
+}
+
+function setIfMissing(slot: Slot, [, , value]: readonly Text[]): number {
+  if (!slot.isEmpty) return 0;
+  slot.put("set", value);
+  return 1;
 }
 
 /** SETEX and PSETEX: SET with a TTL in the unit of the given option. */
@@ -66,37 +72,17 @@ export const STRINGS: KeyCommands = {
   SET: set,
   SETEX: timed("EX"),
   PSETEX: timed("PX"),
-  SETNX: {
-    arity: 3,
-    kind: "write",
-    plan:
-      ([, , value]) =>
-      (slot) => {
-        if (!slot.isEmpty) return 0;
-        slot.put("set", value);
-        return 1;
-      },
-  },
-  GETSET: {
-    arity: 3,
-    kind: "write",
-    plan:
-      ([, , value]) =>
-      (slot) => {
-        const { text } = slot;
-        slot.put("set", value, NEVER);
-        return text;
-      },
-  },
-  GETDEL: {
-    arity: 2,
-    kind: "write",
-    plan: () => (slot) => {
-      const { text } = slot;
-      if (text !== null) slot.remove();
-      return text;
-    },
-  },
+  SETNX: writer(3, setIfMissing),
+  GETSET: writer(3, (slot, [, , value]) => {
+    const { text } = slot;
+    slot.put("set", value, NEVER);
+    return text;
+  }),
+  GETDEL: writer(2, (slot) => {
+    const { text } = slot;
+    if (text !== null) slot.remove();
+    return text;
+  }),
   GETEX: {
     arity: -2,
     kind: "write",
@@ -157,28 +143,18 @@ export const STRINGS: KeyCommands = {
           "CROSSSLOT Keys in request don't hash to the same slot: MSETNX can set one key here, so set each with SET NX",
         );
       }
-      return (slot) => {
-        if (!slot.isEmpty) return 0;
-        slot.put("set", words[2]);
-        return 1;
-      };
+      return (slot) => setIfMissing(slot, words);
     },
   },
   STRLEN: { arity: 2, kind: "read", plan: () => (slot) => bytesOf(slot.text ?? "").length },
   GETRANGE: range,
   SUBSTR: range,
-  APPEND: {
-    arity: 3,
-    kind: "write",
-    plan([, , more = ""]) {
-      return (slot) => {
-        const joined = Buffer.concat([bytesOf(slot.text ?? ""), bytesOf(more)]);
-        requireLength(joined.length);
-        slot.put("append", textOf(joined));
-        return joined.length;
-      };
-    },
-  },
+  APPEND: writer(3, (slot, [, , more = ""]) => {
+    const joined = Buffer.concat([bytesOf(slot.text ?? ""), bytesOf(more)]);
+    requireLength(joined.length);
+    slot.put("append", textOf(joined));
+    return joined.length;
+  }),
   SETRANGE: {
     arity: 4,
     kind: "write",
@@ -201,17 +177,11 @@ export const STRINGS: KeyCommands = {
   DECR: counter(2, () => -1n),
   INCRBY: counter(3, ([, , by = ""]) => integerOf(by)),
   DECRBY: counter(3, ([, , by = ""]) => negated(integerOf(by))),
-  INCRBYFLOAT: {
-    arity: 3,
-    kind: "write",
-    plan:
-      ([, , by = ""]) =>
-      (slot) => {
-        const total = decimalSumOf(slot.text ?? "0", by);
-        slot.put("incrbyfloat", total);
-        return total;
-      },
-  },
+  INCRBYFLOAT: writer(3, (slot, [, , by = ""]) => {
+    const total = decimalSumOf(slot.text ?? "0", by);
+    slot.put("incrbyfloat", total);
+    return total;
+  }),
   INCREX: boundedCounter,
   DELEX: deleteIf,
   DELIFEQ: { ...deleteIf, arity: 3 },

@@ -5,6 +5,7 @@ import { optionOf, type Text, textOf } from "../text.ts";
 import { byteStringOf } from "../tracking/tracking.ts";
 import { syntaxError } from "./failures.ts";
 import { countOf } from "./numbers.ts";
+import { action } from "./plain-command.ts";
 import type { Subcommands } from "./subcommands.ts";
 
 interface TrackingOptions {
@@ -121,27 +122,23 @@ export const TRACKING: Subcommands = {
       return OK;
     },
   },
-  CACHING: {
-    arity: 3,
-    run(_host, { tracker }, [, , word = ""]) {
-      if (tracker === null) {
-        throw new Failure(
-          "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled",
-        );
-      }
-      const answer = optionOf(word);
-      if (answer !== "YES" && answer !== "NO") throw syntaxError();
-      const mode = answer === "YES" ? "optin" : "optout";
-      if (tracker.mode !== mode) {
-        const name = mode.toUpperCase();
-        throw new Failure(
-          `ERR CLIENT CACHING ${answer} is only valid when tracking is enabled in ${name} mode.`,
-        );
-      }
-      tracker.hasCachingOverride = true;
-      return OK;
-    },
-  },
+  CACHING: action(3, (_host, { tracker }, [, , word = ""]) => {
+    if (tracker === null) {
+      throw new Failure(
+        "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode enabled",
+      );
+    }
+    const answer = optionOf(word);
+    if (answer !== "YES" && answer !== "NO") throw syntaxError();
+    const mode = answer === "YES" ? "optin" : "optout";
+    if (tracker.mode !== mode) {
+      const name = mode.toUpperCase();
+      throw new Failure(
+        `ERR CLIENT CACHING ${answer} is only valid when tracking is enabled in ${name} mode.`,
+      );
+    }
+    tracker.hasCachingOverride = true;
+  }),
   TRACKINGINFO: {
     arity: 2,
     run: (_host, { tracker }) =>

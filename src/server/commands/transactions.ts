@@ -6,7 +6,7 @@ import { keyOf, optionOf, type Text } from "../text.ts";
 import type { Command } from "./catalogue.ts";
 import { runTogether } from "./execute.ts";
 import { failureOf, StoreFailure } from "./failures.ts";
-import type { PlainCommands } from "./plain-command.ts";
+import { action, type PlainCommands } from "./plain-command.ts";
 import { failing, inSequence, type Plan, planFor, type KeyUse, type PerKeyPlan } from "./plan.ts";
 import { timeReply } from "./server-commands.ts";
 import { keyStepOf, runAsOne, runSteps, type TransactionStep } from "./transaction-steps.ts";
@@ -241,13 +241,7 @@ export function createTransactions(runner: CommandRunner): PlainCommands {
         return OK;
       },
     },
-    UNWATCH: {
-      arity: 1,
-      run(_host, { watched }) {
-        watched.clear();
-        return OK;
-      },
-    },
+    UNWATCH: action(1, (_host, { watched }) => watched.clear()),
     MULTI: {
       arity: 1,
       isImmediate: true,

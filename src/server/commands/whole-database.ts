@@ -1,4 +1,5 @@
 /** Commands on all keys of a database across the cluster, such as SCAN, KEYS and FLUSHDB. */
+import type { KeyPage } from "../../operations/key-listing.ts";
 import { eachOf } from "../../operations/many.ts";
 import { createGlob } from "../glob.ts";
 import { typeOf } from "../collection.ts";
@@ -35,11 +36,7 @@ async function* pagesOf(
 ): AsyncGenerator<readonly string[]> {
   let from: number | null = start;
   while (from !== null) {
-    const page: { readonly keys: readonly string[]; readonly next: number | null } = await cache.listKeys({
-      namespace: namespaceOf(database),
-      from,
-      count,
-    });
+    const page: KeyPage = await cache.listKeys({ namespace: namespaceOf(database), from, count });
     yield page.keys;
     from = page.next;
   }

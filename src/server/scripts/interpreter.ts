@@ -13,7 +13,7 @@ import { bytes, pushList, pushReply, replyAt, wordsIn } from "./lua-values.ts";
 import { setNumberFunctions } from "./numbers.ts";
 import { PRELUDE } from "./prelude.ts";
 import { writeNumber } from "./printf.ts";
-import { createScriptRandom, type ScriptRandom } from "./random.ts";
+import { ScriptRandom } from "./random.ts";
 import { type ScriptAccess, readShebang } from "./shebang.ts";
 import { sha1 } from "../digests.ts";
 
@@ -43,7 +43,7 @@ const COUNTED_LENGTH_MIN = 256;
  * @param random the generator that all scripts of a server share
  * @throws Failure if the source is not valid Lua
  */
-export function compileScript(source: Text, random = createScriptRandom()): Script {
+export function compileScript(source: Text, random = new ScriptRandom()): Script {
   return new LuaScript(source, random);
 }
 

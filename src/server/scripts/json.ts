@@ -13,17 +13,6 @@ const VALUE_BYTES = 50;
 /** `cjson.null`, which represents JSON null because nil would leave a hole in a table. */
 const NULL = Object.freeze({});
 
-const ESCAPES: Readonly<Record<string, string>> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "/": "\\/",
-  "\b": "\\b",
-  "\f": "\\f",
-  "\n": "\\n",
-  "\r": "\\r",
-  "\t": "\\t",
-};
-
 function fail(state: LuaState, problem: string): never {
   return lauxlib["luaL_error"](state, bytes(problem)) as never;
 }
@@ -42,11 +31,8 @@ function requireOne(state: LuaState, name: string): void {
 /** Encodes a Lua string as a JSON string, with one character per byte. */
 function quoted(state: LuaState, at: number): string {
   const text = Buffer.from(lua["lua_tostring"](state, at) as Uint8Array).toString("latin1");
-  const escaped = text.replaceAll(/[^ !#-.0-[\]-~\x80-\xff]/g, (character) => {
-    const code = character.charCodeAt(0).toString(16).padStart(4, "0");
-    return ESCAPES[character] ?? `\\u${code}`;
-  });
-  return `"${escaped}"`;
+  // Unlike `JSON.stringify`, cjson also escapes the slash and DEL.
+  return JSON.stringify(text).replaceAll("/", "\\/").replaceAll("\x7f", "\\u007f");
 }
 
 /** Returns the highest index of a table that is an array, or 0 for an empty table or one with other keys. */

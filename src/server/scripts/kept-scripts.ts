@@ -4,7 +4,7 @@ import { askOthers, decodeText, encodeText, type Nodes } from "../other-nodes.ts
 import { Failure } from "../protocol/reply.ts";
 import type { Text } from "../text.ts";
 import { compileScript, type Script } from "./interpreter.ts";
-import { createScriptRandom } from "./random.ts";
+import { ScriptRandom } from "./random.ts";
 
 export interface KeptScripts {
   /** Compiles and caches the script, unless it is cached already. @throws Failure if it does not compile */
@@ -27,7 +27,7 @@ const CLEAR = "clear-scripts";
 export function createKeptScripts(nodes: Nodes, scriptsMax = SCRIPTS_MAX): KeptScripts {
   /** The scripts by SHA-1 digest, from least to most recently used. */
   const scripts = new Map<string, { readonly source: Text; readonly script: Script }>();
-  const random = createScriptRandom();
+  const random = new ScriptRandom();
 
   function use(name: string, source: Text): Script {
     const script = scripts.get(name)?.script ?? compileScript(source, random);

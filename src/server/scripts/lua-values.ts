@@ -32,8 +32,10 @@ export function wordsIn(state: LuaState): readonly Text[] | null {
 export function pushReply(state: LuaState, reply: Reply, protocol: ProtocolVersion = 2): void {
   if (reply === null && protocol === 3) lua["lua_pushnil"](state);
   else if (reply === null) lua["lua_pushboolean"](state, 0);
-  else if (reply instanceof Decimal) pushDecimal(state, reply, protocol);
-  else if (typeof reply === "number" || typeof reply === "bigint")
+  else if (reply instanceof Decimal) {
+    if (protocol === 2) pushReply(state, reply.text);
+    else pushNamed(state, "double", Number(reply.text));
+  } else if (typeof reply === "number" || typeof reply === "bigint")
     lua["lua_pushnumber"](state, Number(reply));
   else if (typeof reply === "string" || reply instanceof Uint8Array) {
     lua["lua_pushstring"](state, new Uint8Array(bytesOf(reply)));
@@ -66,18 +68,9 @@ function pushTable(state: LuaState, kind: "map" | "set", entries: Pairs["entries
   lua["lua_setfield"](state, -2, bytes(kind));
 }
 
-function pushDecimal(state: LuaState, { text }: Decimal, protocol: ProtocolVersion): void {
-  if (protocol === 2) lua["lua_pushstring"](state, bytes(text));
-  else {
-    lua["lua_createtable"](state, 0, 1);
-    lua["lua_pushnumber"](state, Number(text));
-    lua["lua_setfield"](state, -2, bytes("double"));
-  }
-}
-
-function pushNamed(state: LuaState, name: string, text: string): void {
+function pushNamed(state: LuaState, name: string, value: string | number): void {
   lua["lua_createtable"](state, 0, 1);
-  lua["lua_pushstring"](state, bytes(text));
+  pushReply(state, value);
   lua["lua_setfield"](state, -2, bytes(name));
 }
 

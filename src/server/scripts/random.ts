@@ -12,22 +12,17 @@ const TAIL = 0x330en;
 const TAIL_BITS = 16n;
 const HIGHEST = 0x7fff_ffff;
 
-export interface ScriptRandom {
-  /** Returns a number in [0, 1). */
-  next(): number;
-  seed(value: number): void;
-}
+export class ScriptRandom {
+  private state = FIRST_STATE;
 
-export function createScriptRandom(): ScriptRandom {
-  let state = FIRST_STATE;
-  return {
-    next() {
-      state = BigInt.asUintN(STATE_BITS, state * MULTIPLIER + INCREMENT);
-      return (Number(state >> BigInt(STATE_BITS - 31)) % HIGHEST) / HIGHEST;
-    },
-    seed(value) {
-      const whole = Number.isFinite(value) ? BigInt(Math.trunc(value)) : 0n;
-      state = (BigInt.asUintN(32, whole) << TAIL_BITS) | TAIL;
-    },
-  };
+  /** Returns a number in [0, 1). */
+  next(): number {
+    this.state = BigInt.asUintN(STATE_BITS, this.state * MULTIPLIER + INCREMENT);
+    return (Number(this.state >> BigInt(STATE_BITS - 31)) % HIGHEST) / HIGHEST;
+  }
+
+  seed(value: number): void {
+    const whole = Number.isFinite(value) ? BigInt(Math.trunc(value)) : 0n;
+    this.state = (BigInt.asUintN(32, whole) << TAIL_BITS) | TAIL;
+  }
 }

@@ -60,7 +60,7 @@ export function trackedKeysOf(
   }
 
   /** Runs a write, and sends the client an invalidation after the reply, so that it does not keep using its old cached value. */
-  async function write<A>(key: string, work: () => Promise<A>, hasChanged: () => boolean): Promise<A> {
+  async function write<A>(key: string, work: () => Promise<A>, hasChanged?: () => boolean): Promise<A> {
     const { own } = tracker;
     let started = 0;
     let first = "";
@@ -78,7 +78,7 @@ export function trackedKeysOf(
     try {
       const result = await working;
       if (started > 1) doubt();
-      else if (hasChanged()) tracking.noteOwn(client, database, key, true);
+      else if (hasChanged?.() ?? true) tracking.noteOwn(client, database, key, true);
       return result;
     } catch (error) {
       if (!isIdentified && started > 0) doubt();
@@ -108,24 +108,14 @@ export function trackedKeysOf(
   };
 }
 
-/** Runs each write operation through `write`, together with a test of whether it has changed the key. */
+/** Runs each write operation through `write`, with a test of whether it has changed the key, unless it always does. */
 function writesThrough(
-  write: <A>(key: string, work: () => Promise<A>, hasChanged: () => boolean) => Promise<A>,
+  write: <A>(key: string, work: () => Promise<A>, hasChanged?: () => boolean) => Promise<A>,
   keyed: KeyedOperations,
 ): Pick<ClientKeys, "set" | "delete" | "touch" | "compareAndSet" | "updateEntry"> {
   return {
-    set: (key, value, ttlMs, options) =>
-      write(
-        key,
-        () => keyed.set(key, value, ttlMs, options),
-        () => true,
-      ),
-    delete: (key) =>
-      write(
-        key,
-        () => keyed.delete(key),
-        () => true,
-      ),
+    set: (key, value, ttlMs, options) => write(key, () => keyed.set(key, value, ttlMs, options)),
+    delete: (key) => write(key, () => keyed.delete(key)),
     touch(key, ttlMs, options) {
       let isTouched = false;
       const touch = async (): Promise<boolean> => (isTouched = await keyed.touch(key, ttlMs, options));

@@ -36,14 +36,6 @@ function isOwn({ tracker }: Client, { operation, hasValue }: KeyChange): boolean
 
 type TrackedCache = Pick<Cache, "followChanges" | "ask" | "onAsk" | "members" | "self">;
 
-export function createTracking(
-  cache: TrackedCache,
-  clock: Clock,
-  clients: ReadonlyMap<number, Client>,
-): Tracking {
-  return new Tracking(cache, clock, clients);
-}
-
 export class Tracking {
   readonly keys: ReadKeys<Client>;
   private readonly cache: TrackedCache;

@@ -4,7 +4,7 @@ import type { Client, Tracker } from "../../../src/server/client.ts";
 import { Push, type Reply } from "../../../src/server/protocol/reply.ts";
 import { ReplyWriter } from "../../../src/server/protocol/reply-writer.ts";
 import { trackedKeysOf } from "../../../src/server/tracking/client-keys.ts";
-import { createTracking } from "../../../src/server/tracking/tracking.ts";
+import { Tracking } from "../../../src/server/tracking/tracking.ts";
 import { policyNamed } from "../../../src/index.ts";
 import { type Cluster, createCluster } from "../cluster.ts";
 import { testProperty } from "../../support/property.ts";
@@ -49,7 +49,7 @@ async function startClient(cluster: Cluster): Promise<{
     else for (const reported of keys as readonly string[]) kept.delete(reported);
   };
   const client = { database: 0, tracker: null, writer, push, pushAfterReplies: push } as unknown as Client;
-  const tracking = createTracking(cache, cluster.clock, new Map([[1, client]]));
+  const tracking = new Tracking(cache, cluster.clock, new Map([[1, client]]));
   const tracker: Tracker = {
     redirect: 0,
     prefixes: null,

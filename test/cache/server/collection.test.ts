@@ -9,7 +9,7 @@ import {
   withMembers,
 } from "../../../src/server/collection.ts";
 import { sample } from "../../../src/server/commands/collection-commands.ts";
-import { createScriptRandom } from "../../../src/server/scripts/random.ts";
+import { ScriptRandom } from "../../../src/server/scripts/random.ts";
 import { keyOf, textOf } from "../../../src/server/text.ts";
 import { connectRaw } from "../../support/raw-client.ts";
 import { serveCluster } from "../../support/served-cluster.ts";
@@ -57,7 +57,7 @@ test("a collection with more than 65,536 members or 4 MiB is rejected", () => {
 
 test("random sampling of a set can return any member, and repeats members only for a negative count", () => {
   const set = withMembers(emptyCollection("set"), ["a", "b", "c"]);
-  const random = createScriptRandom();
+  const random = new ScriptRandom();
   const drawn = (count: number) =>
     new Set(
       Array.from({ length: 200 }, () =>
