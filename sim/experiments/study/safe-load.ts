@@ -10,6 +10,7 @@ import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { performAll, type WorkerThreads } from "../../engine/threads/worker-threads.ts";
 import { share } from "../../engine/world/quantities/quantity.ts";
 import type { CellResult, CellTask, SeedResult } from "./cell.ts";
+import { textUpTo, wholeNumber, nonEmptyList } from "../../engine/plan/scenario/bounded-values.ts";
 
 const rateSchema = scenarioRate
   .refine((rate) => !("changes" in rate), "expected a single rate, such as 200/s")
@@ -26,26 +27,13 @@ export const safeLoadSchema = z
     availability: share
       .default(0.99)
       .describe("The availability without faults at which a rate counts as sustained."),
-    seeds: z
-      .number()
-      .int()
-      .min(1)
-      .max(1000)
-      .default(3)
-      .describe("The number of seeds with which a rate must pass."),
-    confirmSeeds: z
-      .number()
-      .int()
-      .min(0)
-      .max(1000)
+    seeds: wholeNumber(1, 1000).default(3).describe("The number of seeds with which a rate must pass."),
+    confirmSeeds: wholeNumber(0, 1000)
       .optional()
       .describe(
         "The number of fresh seeds with which the safe rate must pass again. It is lowered until it does. With fewer than 20, it is provisional. Default: `seeds`.",
       ),
-    under: z
-      .array(z.string().min(1).max(400))
-      .min(1)
-      .max(100)
+    under: nonEmptyList(textUpTo(400), 100)
       .optional()
       .describe("The conditions to search, as the report names them. Default: all."),
   })

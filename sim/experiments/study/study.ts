@@ -6,6 +6,12 @@ import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
 import { SEEDS_MAX } from "./statistics.ts";
 import { type Sweep, sweepSchema } from "./sweep.ts";
+import {
+  storyText,
+  textUpTo,
+  wholeNumber,
+  nonEmptyList,
+} from "../../engine/plan/scenario/bounded-values.ts";
 
 /**
  * A study compares policies under the same networks, faults and workloads. It runs every combination with the
@@ -17,8 +23,8 @@ export const CELLS_MAX = 2000;
 
 const axis = z.record(nameSchema, z.unknown()).optional();
 const partOfScenario = z.record(z.string().max(64), z.unknown());
-const policyText = z.string().min(1).max(1024);
-const parameterValues = z.array(z.number().int().min(0).max(1_000_000)).min(1).max(100);
+const policyText = textUpTo(1024);
+const parameterValues = nonEmptyList(wholeNumber(0, 1_000_000), 100);
 
 const PERIODS_PER_YEAR: Readonly<Record<string, number>> = {
   hour: 8760,
@@ -39,15 +45,12 @@ const frequency = z
 
 export const studySchema = z.strictObject({
   name: nameSchema.describe("What the study is called in reports."),
-  story: z
-    .string()
-    .trim()
-    .min(1)
-    .max(10_000)
-    .describe("The question that the study answers, in a few sentences."),
+  story: storyText.describe("The question that the study answers, in a few sentences."),
   scenario: partOfScenario
     .default({})
-    .describe("What all combinations have in common: the fields of a scenario, except its name and story."),
+    .describe(
+      "What all combinations have in common: the fields of a scenario, except its name and story.",
+    ),
   policies: z
     .array(policyText)
     .min(1, "expected at least one policy")
@@ -65,7 +68,9 @@ export const studySchema = z.strictObject({
     "Clusters by name, each as a scenario's `cluster`, with `config`, `cache`, `timing`, `thresholds`, `cpu`, `disk`, `origin` and `application` besides; fields that are not there " +
       "are those of `scenario`.",
   ),
-  networks: axis.describe("Networks by name, each as a scenario's `network`. Default: that of `scenario`."),
+  networks: axis.describe(
+    "Networks by name, each as a scenario's `network`. Default: that of `scenario`.",
+  ),
   faults: axis.describe(
     "Profiles of faults by name, each as a scenario's `faults`. Default: those of `scenario`.",
   ),
@@ -79,10 +84,7 @@ export const studySchema = z.strictObject({
     .describe(
       "Searches for the highest rate that each policy sustains, and the highest from which it recovers after the faults.",
     ),
-  measures: z
-    .array(z.string().min(1).max(64))
-    .min(1)
-    .max(50)
+  measures: nonEmptyList(textUpTo(64), 50)
     .default([
       "read-p99",
       "write-p99",
@@ -93,49 +95,47 @@ export const studySchema = z.strictObject({
       "messages",
     ])
     .describe("What is measured; `cache-sim explore --measures` lists them all."),
-  baseline: policyText.optional().describe("The policy that the others are compared to. Default: the first."),
-  seeds: z
-    .number()
-    .int()
-    .min(2)
-    .max(SEEDS_MAX)
+  baseline: policyText
+    .optional()
+    .describe("The policy that the others are compared to. Default: the first."),
+  seeds: wholeNumber(2, SEEDS_MAX)
     .default(100)
     .describe("The maximum number of seeds, starting at seed 1."),
-  confirmSeeds: z
-    .number()
-    .int()
-    .min(0)
-    .max(SEEDS_MAX)
+  confirmSeeds: wholeNumber(0, SEEDS_MAX)
     .refine((count) => count !== 1, "expected 0, or at least 2")
     .optional()
     .describe(
       "The number of fresh seeds on which the winner must meet the bounds again. With fewer than 20, the recommendation is provisional. Default: as many as the study ran.",
     ),
   frequencies: z
-    .record(z.string().min(1).max(128), frequency)
+    .record(textUpTo(128), frequency)
     .optional()
     .describe(
       "How often entries of `faults` or `workloads`, or points of a sweep, occur, such as `crash: 2/month`. Bounds on availability then apply to a whole year.",
     ),
   nodeFailures: z
     .strictObject({ rate: frequency, repair: duration })
-    .transform((given) => ({ ...given, downShare: (given.rate * given.repair) / (365 * 86_400_000) }))
+    .transform((given) => ({
+      ...given,
+      downShare: (given.rate * given.repair) / (365 * 86_400_000),
+    }))
     .refine(({ downShare }) => downShare < 1, "a node would always be down: lower rate or repair")
     .optional()
-    .describe("How often each node fails, and for how long, such as { rate: 4/year, repair: 22h }."),
+    .describe(
+      "How often each node fails, and for how long, such as { rate: 4/year, repair: 22h }.",
+    ),
   precision: share
     .optional()
     .describe(
       "The study ends sooner when all intervals are narrower than this share of their values, either side.",
     ),
-  cost: z
-    .string()
-    .min(1)
-    .max(64)
+  cost: textUpTo(64)
     .optional()
-    .describe("The measure that ranks the policies that meet all bounds. Default: cpu-time or price."),
+    .describe(
+      "The measure that ranks the policies that meet all bounds. Default: cpu-time or price.",
+    ),
   bounds: z
-    .array(z.string().min(1).max(200))
+    .array(textUpTo(200))
     .max(50)
     .default([])
     .describe('What has to be met, such as "read-p99 < 20ms" or "lost-writes = 0 in zone-outage".'),
@@ -200,7 +200,13 @@ export interface Study {
 export type ConditionParts = Omit<StudyCondition, "scenarios">;
 
 /** The names to which a bound can be restricted with `in`. */
-export function partNames({ cluster, network, faults, workload, sweep = ONLY }: ConditionParts): string[] {
+export function partNames({
+  cluster,
+  network,
+  faults,
+  workload,
+  sweep = ONLY,
+}: ConditionParts): string[] {
   return [cluster, network, faults, workload, sweep].filter((name) => name !== ONLY);
 }
 
@@ -224,7 +230,9 @@ export function scenarioName(
 ): string {
   const swept = sweep === undefined ? ONLY : `${sweep} ${point}`;
   return (
-    [setting, cluster, network, faults, workload, swept].filter((part) => part !== ONLY).join(", ") || "all"
+    [setting, cluster, network, faults, workload, swept]
+      .filter((part) => part !== ONLY)
+      .join(", ") || "all"
   );
 }
 

@@ -1,8 +1,9 @@
 /** A sweep varies one thing, such as the load, and plots measures against it. Sweeps are not combined with each other. */
 import { z } from "zod";
+import { textUpTo } from "../../engine/plan/scenario/bounded-values.ts";
 
 const changes = z.record(z.string().max(64), z.unknown());
-const measure = z.string().min(1).max(64);
+const measure = textUpTo(64);
 
 export const sweepSchema = z.strictObject({
   label: z
@@ -14,7 +15,7 @@ export const sweepSchema = z.strictObject({
     .describe("What varies, with its unit. Default: the name of the sweep."),
   scenario: changes.default({}).describe("What all points change in the study's scenario."),
   points: z
-    .record(z.string().min(1).max(40), changes)
+    .record(textUpTo(40), changes)
     .refine((points) => Object.keys(points).length > 0, "expected at least one point")
     .describe("The points of the sweep: each axis label, with its changes to the scenario."),
   plots: z

@@ -3,6 +3,7 @@ import { z } from "zod";
 import { CLIENTS_MAX } from "../../contract/plan.ts";
 import { groupBy, sumOf } from "../../kernel/collections.ts";
 import { share } from "../../world/quantities/quantity.ts";
+import { textUpTo, nonEmptyList } from "./bounded-values.ts";
 
 export interface ClientPlace {
   /** The name of a region, a zone or a machine. */
@@ -13,7 +14,7 @@ export interface ClientPlace {
 /** The largest accepted difference between a requested share and the one that whole clients give. It lets 33% mean a third. */
 const SHARE_ERROR_MAX = 0.005;
 
-const placeName = z.string().min(1).max(64);
+const placeName = textUpTo(64);
 
 const shares = z
   .record(placeName, share)
@@ -25,7 +26,7 @@ const shares = z
 
 /** Parses `workload.from` into a list of places. Shares become repeated entries, one for each 0.1%. */
 export const clientPlaces = z
-  .union([placeName, z.array(placeName).min(1).max(1000), shares], {
+  .union([placeName, nonEmptyList(placeName, 1000), shares], {
     error: "expected a place, a list of places, or their shares such as { eu: 70%, us: 30% }",
   })
   .transform((given): string[] => {

@@ -4,6 +4,7 @@ import { whenSpecSchema } from "../../world/faults/when.ts";
 import { releaseName } from "../../world/machines/release.ts";
 import { countBetween, durationRange, share } from "../../world/quantities/quantity.ts";
 import { nameList, namesFrom, wrongCount } from "./scenario-names.ts";
+import { nonEmptyList } from "./bounded-values.ts";
 
 export const MACHINES_MAX = 1000;
 const REPLICATION_USUAL = 3;
@@ -14,7 +15,7 @@ const MACHINE_NAME_MAX = 50;
 const machineName = nameSchema.max(MACHINE_NAME_MAX);
 
 const zones = z
-  .union([countBetween(0, MACHINES_MAX), z.record(nameSchema, z.array(machineName).min(1).max(1000))], {
+  .union([countBetween(0, MACHINES_MAX), z.record(nameSchema, nonEmptyList(machineName, 1000))], {
     error: ({ input }) =>
       wrongCount(input, 0, MACHINES_MAX) ??
       "expected a number of zones or a mapping of their names to their machines",
@@ -111,17 +112,11 @@ function zonesFrom(
 
 export const scenarioChange = z
   .strictObject({
-    add: z.array(machineName).min(1).max(1000).optional().describe("Spares that become members."),
-    drain: z
-      .array(machineName)
-      .min(1)
-      .max(1000)
+    add: nonEmptyList(machineName, 1000).optional().describe("Spares that become members."),
+    drain: nonEmptyList(machineName, 1000)
       .optional()
       .describe("Running members that leave the cluster gracefully."),
-    remove: z
-      .array(machineName)
-      .min(1)
-      .max(1000)
+    remove: nonEmptyList(machineName, 1000)
       .optional()
       .describe("Members that are treated as dead and removed permanently."),
     at: durationRange

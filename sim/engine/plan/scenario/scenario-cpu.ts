@@ -2,6 +2,7 @@ import { z } from "zod";
 import { CORES_MAX, type CpuCosts } from "../../world/machines/cpu-costs.ts";
 import { duration } from "../../world/quantities/quantity.ts";
 import { type Calibration, handlersOf } from "./calibration.ts";
+import { textUpTo, wholeNumber } from "./bounded-values.ts";
 
 export interface ScenarioCpu extends CpuCosts {
   /** The calibration file. `content` is set once the file has been read. `isDefault` marks the shipped file in a study. */
@@ -12,18 +13,12 @@ const cost = duration.prefault("0ms");
 
 export const scenarioCpu = z
   .strictObject({
-    calibration: z
-      .string()
-      .min(1)
-      .max(1024)
+    calibration: textUpTo(1024)
       .optional()
       .describe(
         "A file of `cache-sim calibrate --cpu`, relative to this one, in place of the four assumed costs.",
       ),
-    cores: z
-      .int()
-      .min(1)
-      .max(CORES_MAX)
+    cores: wholeNumber(1, CORES_MAX)
       .optional()
       .describe("All machines and clients share this many cores. Default: each has its own."),
     operation: cost.describe("CPU time per operation, on the machine that its client calls."),

@@ -11,6 +11,7 @@ import {
   type SimpleLatency,
 } from "../../world/network/latency-distribution.ts";
 import { duration, exactDuration, share } from "../../world/quantities/quantity.ts";
+import { nonEmptyList } from "./bounded-values.ts";
 
 const minimum = exactDuration.prefault("0ms");
 const shape = z
@@ -62,11 +63,9 @@ const part = z.discriminatedUnion("kind", [
 
 const mixture = z.strictObject({
   kind: z.literal("mixture"),
-  parts: z
-    .array(part)
-    .min(1)
-    .max(MIXTURE_PARTS_MAX)
-    .describe("A mixture of distributions. Each message uses one of them."),
+  parts: nonEmptyList(part, MIXTURE_PARTS_MAX).describe(
+    "A mixture of distributions. Each message uses one of them.",
+  ),
 });
 
 const empirical = z.strictObject({

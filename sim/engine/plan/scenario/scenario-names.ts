@@ -1,6 +1,7 @@
 import { z } from "zod";
 import { countBetween } from "../../world/quantities/quantity.ts";
 import { parseCount } from "../../world/quantities/quantity-text.ts";
+import { nonEmptyList } from "./bounded-values.ts";
 
 /** A list of machines or keys. A scenario gives either their number or their names. */
 export const nameList = (
@@ -11,7 +12,7 @@ export const nameList = (
   listedMost = most,
 ) =>
   z
-    .union([countBetween(least, most), z.array(item).min(1).max(listedMost)], {
+    .union([countBetween(least, most), nonEmptyList(item, listedMost)], {
       error: ({ input }) =>
         wrongCount(input, least, most) ?? `expected a number of ${what} or a list of their names`,
     })

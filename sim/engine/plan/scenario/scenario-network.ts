@@ -6,6 +6,7 @@ import { exactDuration, share } from "../../world/quantities/quantity.ts";
 import type { ValuesOf } from "../../world/faults/fault-kind.ts";
 import { scenarioLatency } from "./scenario-latency.ts";
 import { type RegionalNetwork, scenarioRegions } from "./scenario-regions.ts";
+import { textUpTo } from "./bounded-values.ts";
 
 /** The schema of the network settings in a scenario file. */
 
@@ -29,7 +30,7 @@ const overrides = {
   ...capacityFields,
 };
 
-const placeName = z.string().min(1).max(64);
+const placeName = textUpTo(64);
 
 export const scenarioNetwork = z
   .strictObject({
@@ -55,7 +56,7 @@ export const scenarioNetwork = z
       .optional()
       .describe("Overrides for single links, one direction each. The last entry that matches wins."),
     messages: z
-      .record(z.string().min(1).max(64), z.strictObject({ latency: scenarioLatency }))
+      .record(textUpTo(64), z.strictObject({ latency: scenarioLatency }))
       .optional()
       .describe("How long messages of a kind take, whatever their link: such as store, or read-reply."),
     near: z

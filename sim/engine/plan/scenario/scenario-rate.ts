@@ -3,6 +3,7 @@ import { z } from "zod";
 import { type Rate, RATE_CHANGES_MAX } from "../../contract/traffic.ts";
 import { duration } from "../../world/quantities/quantity.ts";
 import { durationText } from "../../world/quantities/quantity-text.ts";
+import { nonEmptyList } from "./bounded-values.ts";
 
 const RATE = /^\s*(\d+(?:\.\d+)?)\s*(k?)\s*(?:(?:ops)?\s*\/\s*s)?\s*$/;
 const EXPECTED = "expected operations per second, above 0, such as 200/s or 1.5k/s";
@@ -27,14 +28,10 @@ const step = z.strictObject({
   ramp: duration.optional().describe("How long the linear change takes. Default: 0s."),
 });
 
-const steps = z
-  .array(step)
-  .min(1)
-  .max(RATE_CHANGES_MAX)
-  .meta({
-    contains: { properties: { rate: { anyOf: [POSITIVE_NUMBER, POSITIVE_TEXT] } } },
-    allOf: [{ items: [{}], additionalItems: { required: ["at"] } }],
-  });
+const steps = nonEmptyList(step, RATE_CHANGES_MAX).meta({
+  contains: { properties: { rate: { anyOf: [POSITIVE_NUMBER, POSITIVE_TEXT] } } },
+  allOf: [{ items: [{}], additionalItems: { required: ["at"] } }],
+});
 
 export const scenarioRate = z
   .union([z.number().meta(POSITIVE_NUMBER), z.string().meta(POSITIVE_TEXT), steps], {

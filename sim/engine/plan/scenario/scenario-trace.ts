@@ -1,18 +1,17 @@
 import { z } from "zod";
 import type { RecordedTrace } from "../recorded/recording.ts";
 import { WORKLOAD_KINDS } from "../workload-kinds.ts";
+import { textUpTo, wholeNumber } from "./bounded-values.ts";
 
-const column = z.union([z.string().min(1).max(200), z.int().min(1).max(1000)]);
+const column = z.union([textUpTo(200), wholeNumber(1, 1000)]);
 
 export const ROWS_MAX = 100_000;
 
 export const scenarioTrace = z
   .strictObject({
-    file: z
-      .string()
-      .min(1)
-      .max(1024)
-      .describe("A CSV file, relative to the scenario file. It may be compressed with gzip."),
+    file: textUpTo(1024).describe(
+      "A CSV file, relative to the scenario file. It may be compressed with gzip.",
+    ),
     columns: z
       .strictObject({
         key: column.describe("The column that holds the key."),
@@ -46,16 +45,13 @@ export const scenarioTrace = z
       .optional()
       .describe("Whether 01/02/2024 is in February or in January. Default: detected from the file."),
     operations: z
-      .record(z.string().min(1).max(200), z.enum(WORKLOAD_KINDS))
+      .record(textUpTo(200), z.enum(WORKLOAD_KINDS))
       .optional()
       .describe(
         "What the values of the operation column mean. Default: get, read, set, write, put, add, replace, delete, " +
           "remove, cas, touch, in any case.",
       ),
-    rows: z
-      .int()
-      .min(1)
-      .max(ROWS_MAX)
+    rows: wholeNumber(1, ROWS_MAX)
       .default(10_000)
       .describe(
         "How many rows are read, from the first. A run takes a stretch of them, another one for every seed.",

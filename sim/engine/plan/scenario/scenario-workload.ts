@@ -16,6 +16,7 @@ import { TWITTER_CLUSTERS, type TwitterCluster } from "./twitter-clusters.ts";
 import { KEYS_MAX, OPERATIONS_MAX } from "../../contract/traffic.ts";
 import { REAL_KEYS_MAX } from "../../contract/sampling.ts";
 import { scenarioRate } from "./scenario-rate.ts";
+import { textUpTo, wholeNumber } from "./bounded-values.ts";
 
 const uniform = z.strictObject({ kind: z.literal("uniform") });
 
@@ -32,12 +33,7 @@ const zipf = z.strictObject({
 
 const hot = z.strictObject({
   kind: z.literal("hot"),
-  keys: z
-    .int()
-    .min(1)
-    .max(REAL_KEYS_MAX)
-    .default(1)
-    .describe("How many keys, the first of the list, are hot."),
+  keys: wholeNumber(1, REAL_KEYS_MAX).default(1).describe("How many keys, the first of the list, are hot."),
   share: share.describe(
     "Share of the operations on the hot keys; the others are spread over the other keys.",
   ),
@@ -182,16 +178,13 @@ export const scenarioWorkload = z
       .describe(
         "The regions, zones or machines where the clients are: one, a list with equal shares for its entries, or shares such as { eu: 70%, us: 30% }. Default: all machines.",
       ),
-    protocol: z
-      .string()
-      .min(1)
-      .max(64)
+    protocol: textUpTo(64)
       .default(CALLS)
       .describe(
         "How clients reach the system: by direct calls, as programs that embed it, or in one of its protocols, such as redis, over a " +
           "connection to the server on their machine.",
       ),
-    keys: nameList("keys", z.string().min(1).max(1024), 1, REAL_KEYS_MAX, KEYS_MAX).prefault(3),
+    keys: nameList("keys", textUpTo(1024), 1, REAL_KEYS_MAX, KEYS_MAX).prefault(3),
     sample: z
       .union([z.literal("auto"), share], { error: "expected auto, or a share such as 1%" })
       .optional()
