@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { cacheSystem as system } from "../../../sim/cache/cache.ts";
 import { invariants } from "../../../sim/cache/invariants/index.ts";
-import { failoverGap } from "../../../sim/engine/check/measures/recovery.ts";
 import { throughput } from "../../../sim/engine/check/measures/cost.ts";
 import { planSchema } from "../../../sim/engine/contract/plan.ts";
 import { drawPlan } from "../../../sim/engine/plan/draw/draw-plan.ts";
 import { scenarioSchema } from "../../../sim/engine/plan/scenario/scenario.ts";
 import type { Outcome } from "../../../sim/engine/run/outcome.ts";
 import { run } from "../../../sim/engine/run/run.ts";
+import { measureByName } from "../../../sim/engine/check/measures/index.ts";
 
 async function simulate(fields: object, workload: object = {}): Promise<Outcome> {
   const scenario = scenarioSchema.parse({
@@ -77,7 +77,7 @@ test("a 500 ms machine pause adds 500 ms to the running operation, and shows in 
   const faults = [{ kind: "pause", count: 1, lasts: "500ms", between: "1010ms..1510ms" }];
   const outcome = await simulate({ ...alone, cpu: { operation: "4ms" }, faults }, { mix: { set: 1 } });
   expect(latenciesUs(outcome).slice(0, 4)).toEqual([4000, 4000, 504_000, 4000]);
-  expect(failoverGap(outcome)).toEqual({ kind: "value", value: 502 });
+  expect(measureByName("failover-gap")?.figure(outcome)).toEqual({ kind: "value", value: 502 });
 });
 
 test("throughput leaves out the operations of the warm-up period", async () => {

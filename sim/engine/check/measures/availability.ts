@@ -7,6 +7,7 @@ import {
   isAnswered,
   isHit,
   isRead,
+  isWrite,
   receivedUsOf,
   workloadOperations,
 } from "./workload-operations.ts";
@@ -20,7 +21,7 @@ export function readAvailability({ record }: Outcome): Figure {
 }
 
 export function writeAvailability({ record }: Outcome): Figure {
-  return answeredOf(workloadOperations(record).filter((operation) => !isRead(operation)));
+  return answeredOf(workloadOperations(record).filter(isWrite));
 }
 
 /** The availability of the operations that were due while a fault was active. */
@@ -34,14 +35,9 @@ export function faultAvailability({ record }: Outcome): Figure {
   return answeredOf(workloadOperations(record).filter(isFaulty));
 }
 
-/** The availability of the operations sent to the majority side of a partition. */
-export function majoritySideAvailability({ record }: Outcome): Figure {
-  return answeredOf(onSide(record.plan, workloadOperations(record), "majority"));
-}
-
-/** The availability of the operations sent to a minority side of a partition. Two equal halves are both minorities. */
-export function minoritySideAvailability({ record }: Outcome): Figure {
-  return answeredOf(onSide(record.plan, workloadOperations(record), "minority"));
+/** The availability of the operations sent to one side of a partition. Two equal halves are both minorities. */
+export function sideAvailability(side: Side): (outcome: Outcome) => Figure {
+  return ({ record }) => answeredOf(onSide(record.plan, workloadOperations(record), side));
 }
 
 type Side = "majority" | "minority";
@@ -106,7 +102,7 @@ export function readLatency({ record }: Outcome): Figure {
 
 /** Like `readLatency`, for all other operations. */
 export function writeLatency({ record }: Outcome): Figure {
-  return latency(workloadOperations(record).filter((operation) => !isRead(operation)));
+  return latency(workloadOperations(record).filter(isWrite));
 }
 
 /** Wraps a latency measure so that it leaves out failed operations. */

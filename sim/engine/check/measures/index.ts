@@ -2,11 +2,10 @@ import {
   availability,
   faultAvailability,
   hitRatio,
-  majoritySideAvailability,
-  minoritySideAvailability,
   ofSuccesses,
   readAvailability,
   readLatency,
+  sideAvailability,
   writeAvailability,
   writeLatency,
 } from "./availability.ts";
@@ -22,23 +21,16 @@ import {
   recordsPeak,
   throughput,
 } from "./cost.ts";
-import {
-  convergenceTime,
-  failoverGap,
-  hasEndlessGap,
-  hasNotRecovered,
-  readOutage,
-  recoveryTime,
-  writeOutage,
-} from "./recovery.ts";
+import { convergenceTime, longestGapUs, longestOutage, recoveryUs } from "./recovery.ts";
 import { brokenKeys, expiredKeys, lostWrites } from "./losses.ts";
-import type { Measure, Need, Unit } from "./measure.ts";
+import { durationBy, type Measure, type Need, type Unit } from "./measure.ts";
 import { TOLERANCES } from "./tolerance.ts";
 import { withSampling } from "./sampled.ts";
 import { behindBy, oldestHit, staleAfter, staleAge, staleHits, versionsBehind } from "./staleness.ts";
 import { goodput, oldestOriginRead, originLoad, originStaleReads, peakOriginLoad } from "./origin.ts";
 import { visibilityAfter } from "./visibility-probes.ts";
-import { neverRecovers, timeToRecover } from "./time-to-recover.ts";
+import { timeToRecoverUs } from "./time-to-recover.ts";
+import { isRead, isWrite } from "./workload-operations.ts";
 
 const QUANTILES = [
   ["p50", 0.5],
@@ -82,13 +74,13 @@ const DEFINITIONS: readonly Definition[] = [
   share(
     "majority-availability",
     "Share of operations that succeeded within the deadline, during a partition, on the side of a majority.",
-    majoritySideAvailability,
+    sideAvailability("majority"),
     ["operations", "partitions"],
   ),
   share(
     "minority-availability",
     "Share of operations that succeeded within the deadline, during a partition, on a side without a majority.",
-    minoritySideAvailability,
+    sideAvailability("minority"),
     ["operations", "partitions"],
   ),
   share(
@@ -187,11 +179,10 @@ const DEFINITIONS: readonly Definition[] = [
     name: "recovery",
     summary: "How long after a fault or rate change a client was still refused.",
     unit: "ms",
-    figure: recoveryTime,
+    ...durationBy(recoveryUs),
     isOfRun: true,
     needs: ["triggers"],
     companion: "control-with-origin",
-    isEndless: hasNotRecovered,
   },
   {
     name: "convergence",
@@ -205,7 +196,7 @@ const DEFINITIONS: readonly Definition[] = [
     name: `${name}-outage`,
     summary: `The longest period during or after a fault in which ${what} were attempted and failed.`,
     unit: "ms",
-    figure: name === "read" ? readOutage : writeOutage,
+    figure: (outcome) => longestOutage(outcome, name === "read" ? isRead : isWrite),
     isOfRun: true,
     needs: ["faults"],
   })),
@@ -213,10 +204,9 @@ const DEFINITIONS: readonly Definition[] = [
     name: "failover-gap",
     summary: "The longest wait for the first write of a key after a fault began.",
     unit: "ms",
-    figure: failoverGap,
+    ...durationBy(longestGapUs),
     isOfRun: true,
     needs: ["faults", ...WRITES],
-    isEndless: hasEndlessGap,
   },
   {
     name: "throughput",
@@ -259,11 +249,10 @@ const DEFINITIONS: readonly Definition[] = [
     summary:
       "The longest time from a fault or a rate change until reads, writes and the origin's queue did as well as without it.",
     unit: "ms",
-    figure: timeToRecover,
+    ...durationBy(timeToRecoverUs),
     isOfRun: true,
     needs: ["operations", "triggers"],
     companion: "control",
-    isEndless: neverRecovers,
   },
   {
     name: "origin-load",

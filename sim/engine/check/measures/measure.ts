@@ -32,6 +32,17 @@ export function value(each: number | null): Figure {
   return { kind: "value", value: each };
 }
 
+/** Builds the measure of a duration, from a function that returns microseconds: null without evidence, and `Infinity` without an end. */
+export function durationBy(usOf: (outcome: Outcome) => number | null): Pick<Measure, "figure" | "isEndless"> {
+  return {
+    figure(outcome) {
+      const us = usOf(outcome);
+      return value(us !== null && Number.isFinite(us) ? us / 1000 : null);
+    },
+    isEndless: (outcome) => usOf(outcome) === Infinity,
+  };
+}
+
 export type Unit =
   | "ms"
   | "share"

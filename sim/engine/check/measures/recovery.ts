@@ -9,7 +9,7 @@ import { CRASHES, recoveryPeriods } from "./triggers.ts";
 import {
   dueUsOf,
   isAnswered,
-  isRead,
+  isWrite,
   receivedUsOf,
   withoutCalls,
   workloadOperations,
@@ -27,20 +27,10 @@ function healUsOf({ record }: Outcome): number {
 }
 
 /**
- * The longest time in milliseconds from the end of a fault (or of a rate change) to the last failure before the next fault. Null
- * if there was no such trigger, no operation after it, or no recovery.
+ * The longest time from the end of a fault (or of a rate change) to the last failure before the next fault. Null if there was no
+ * such trigger or no operation after it, and `Infinity` if operations still failed at the end of the window.
  */
-export function recoveryTime(outcome: Outcome): Figure {
-  const us = recoveryUs(outcome);
-  return value(us === null || us === Infinity ? null : us / 1000);
-}
-
-/** Whether operations still failed at the end of the window. */
-export function hasNotRecovered(outcome: Outcome): boolean {
-  return recoveryUs(outcome) === Infinity;
-}
-
-function recoveryUs(outcome: Outcome): number | null {
+export function recoveryUs(outcome: Outcome): number | null {
   const attempts = attemptsOf(outcome);
   const last = attempts.at(-1);
   if (last === undefined) return null;
@@ -80,24 +70,14 @@ export function convergenceTime(outcome: Outcome): Figure {
 }
 
 /**
- * The longest period after the start of a fault in which reads were attempted and did not succeed, in milliseconds. Null if no read was
- * attempted during a fault.
- */
-export function readOutage(outcome: Outcome): Figure {
-  return longestOutage(outcome, isRead);
-}
-
-/** Like `readOutage`, for all other operations. */
-export function writeOutage(outcome: Outcome): Figure {
-  return longestOutage(outcome, (operation) => !isRead(operation));
-}
-
-/**
+ * The longest period after the start of a fault in which the counted operations were attempted and did not succeed, in
+ * milliseconds. Null if none was attempted during a fault.
+ *
  * A failed operation is evidence of an outage from its due time until it ends, or until a later operation on its key succeeds.
  * The gap until the next failure counts too, if the key had no success in between and both failures are within one deadline or
  * one fault.
  */
-function longestOutage(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
+export function longestOutage(outcome: Outcome, counts: (operation: Operation) => boolean): Figure {
   const { plan, crashedAtUs, endUs } = outcome.record;
   // Take the start times of crashes from the run instead of the plan, because a planned crash may happen late or never.
   const others = plan.faults.filter(({ kind }) => !CRASHES.has(kind));
@@ -144,20 +124,11 @@ function failuresOf(attempts: History): { operation: Operation; nextSuccessUs: n
  * The failover gap: after a fault begins, the time from the first write of a key until any write of it is acknowledged. A write
  * that is under way counts from the start of the fault. Unlike an outage, a gap includes writes that wait and then succeed, so a
  * harmless fault gives the latency of one write. Clients must write often, since a gap begins only when one of them tries.
- * The longest of all faults and keys, in milliseconds. Null if no write follows a fault, or a gap never ends.
+ * Returns the longest of all faults and keys: `-Infinity` if no write follows a fault, and `Infinity` if a gap never ends.
  */
-export function failoverGap(outcome: Outcome): Figure {
-  const longestUs = longestGapUs(outcome);
-  return value(Number.isFinite(longestUs) ? longestUs / 1000 : null);
-}
-
-export function hasEndlessGap(outcome: Outcome): boolean {
-  return longestGapUs(outcome) === Infinity;
-}
-
-function longestGapUs(outcome: Outcome): number {
+export function longestGapUs(outcome: Outcome): number {
   const { record, plan } = outcome;
-  const attempts = attemptsOf(outcome).filter((operation) => !isRead(operation));
+  const attempts = attemptsOf(outcome).filter(isWrite);
   const lastSuccess = attempts.findLast(isAnswered);
   // A key counts as never writable again only if a write of it still failed after this time. If its last write failed earlier, it
   // was simply never retried.

@@ -5,9 +5,17 @@
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import type { ControlLevels, Outcome } from "../../run/outcome.ts";
-import { type Figure, quantileOf, value } from "./measure.ts";
-import { type Period, recoveryPeriods } from "./triggers.ts";
-import { dueUsOf, isAnswered, isRead, receivedUsOf, workloadOperations } from "./workload-operations.ts";
+import { quantileOf } from "./measure.ts";
+import { recoveryPeriods } from "./triggers.ts";
+import {
+  dueUsOf,
+  isAnswered,
+  isRead,
+  isWrite,
+  receivedUsOf,
+  workloadOperations,
+} from "./workload-operations.ts";
+import type { TimeSpan } from "../../kernel/time-span.ts";
 
 /** A recovered system may have this share fewer successes than the control run. */
 const TOLERANCE = 0.05;
@@ -29,17 +37,11 @@ interface Observation {
   readonly isBad: boolean;
 }
 
-/** The recovery time in milliseconds. Null if there was no trigger, no request after it, or no recovery. */
-export function timeToRecover(outcome: Outcome): Figure {
-  const us = timeToRecoverUs(outcome);
-  return value(us === null || us === Infinity ? null : us / 1000);
-}
-
 export function neverRecovers(outcome: Outcome): boolean {
   return timeToRecoverUs(outcome) === Infinity;
 }
 
-/** The slowest recovery of reads, writes and the origin's queue, after any trigger. */
+/** The slowest recovery of reads, writes and the origin's queue, after any trigger. Null if there was no trigger, or no request after it. */
 export function timeToRecoverUs(outcome: Outcome): number | null {
   const { record, control = FLAWLESS } = outcome;
   const requests = workloadOperations(record).toSorted((a, b) => dueUsOf(a) - dueUsOf(b));
@@ -72,7 +74,7 @@ export function timeToRecoverUs(outcome: Outcome): number | null {
  * Shortens a period to exclude failed requests that were still in progress at the next trigger, which may have caused their
  * failure.
  */
-function beforeNextTrigger({ fromUs, untilUs }: Period, requests: readonly Operation[]): Period {
+function beforeNextTrigger({ fromUs, untilUs }: TimeSpan, requests: readonly Operation[]): TimeSpan {
   const open = requests.find((each) => !isAnswered(each) && receivedUsOf(each) >= untilUs);
   return { fromUs, untilUs: open === undefined ? untilUs : Math.min(untilUs, dueUsOf(open)) };
 }
@@ -85,7 +87,7 @@ function beforeNextTrigger({ fromUs, untilUs }: Period, requests: readonly Opera
  * @param usualShare the share of bad observations in the control run
  */
 export function recoveryUsIn(
-  { fromUs, untilUs }: Period,
+  { fromUs, untilUs }: TimeSpan,
   all: readonly Observation[],
   usualShare: number,
 ): number | null {
@@ -110,10 +112,6 @@ export function recoveryUsIn(
 
 function observe(request: Operation): Observation {
   return { atUs: dueUsOf(request), isBad: !isAnswered(request) };
-}
-
-function isWrite(request: Operation): boolean {
-  return !isRead(request);
 }
 
 /**

@@ -1,6 +1,7 @@
 /** A trigger is what a system has to recover from: a fault, or a change of the request rate. */
 import type { Outcome, RateChange } from "../../run/outcome.ts";
 import type { Scenario } from "../../plan/scenario/scenario.ts";
+import type { TimeSpan } from "../../kernel/time-span.ts";
 
 /** Kinds of faults that end a machine's incarnation. */
 export const CRASHES: ReadonlySet<string> = new Set([
@@ -51,11 +52,6 @@ export function withoutTriggers(scenario: Scenario): Scenario {
   };
 }
 
-export interface Period {
-  readonly fromUs: number;
-  readonly untilUs: number;
-}
-
 /**
  * The periods in which the system can recover, in time order. Each lasts until the next trigger. They begin whenever all faults
  * have ended, after each fall of the rate, and after its last change. So a harmless late trigger cannot hide a slow recovery.
@@ -65,7 +61,7 @@ export interface Period {
 export function recoveryPeriods(
   { record: { plan }, rateChanges = [] }: Outcome,
   lastDueUs: number,
-): Period[] {
+): TimeSpan[] {
   const changes = rateChanges.filter(({ startMs }) => startMs * 1000 < lastDueUs);
   const endsMs = changes
     .filter(({ isRise }, index) => !isRise || index === changes.length - 1)

@@ -36,6 +36,10 @@ export function isRead({ kind }: Operation): boolean {
   return kind === "get" || kind === "getOrLoad";
 }
 
+export function isWrite(operation: Operation): boolean {
+  return !isRead(operation);
+}
+
 /** Whether a successful read found a stored value. */
 export function isHit({ kind, value, found = null, isLoaded }: Operation): boolean {
   return kind === "get" ? value !== null : kind === "getOrLoad" && found !== null && isLoaded !== true;
