@@ -36,16 +36,18 @@ export class Hold {
   }
 }
 
-/** A base class for Node handles that have `ref`, `unref` and `hasRef`. */
+/** A base class for the timers and handles of Node that have `ref`, `unref` and `hasRef`. */
 export abstract class Holder {
   protected abstract readonly hold: Hold;
 
-  ref(): void {
+  ref(): this {
     this.hold.hasRef = true;
+    return this;
   }
 
-  unref(): void {
+  unref(): this {
     this.hold.hasRef = false;
+    return this;
   }
 
   hasRef(): boolean {

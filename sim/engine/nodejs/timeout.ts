@@ -1,5 +1,5 @@
 import { AsyncResource } from "node:async_hooks";
-import { Hold, type HoldCounter } from "./hold.ts";
+import { Hold, type HoldCounter, Holder } from "./hold.ts";
 
 export interface TimeoutHost extends HoldCounter {
   /** Calls `ring` in the given context after the timeout's delay. @returns a function that cancels the call */
@@ -23,7 +23,7 @@ export const DELAY_MS_MAX = 2_147_483_647;
  * The object that `setTimeout` and `setInterval` return. Node's own code also holds some as socket timeouts, and cancels them by
  * setting `_onTimeout` to null.
  */
-export class Timeout {
+export class Timeout extends Holder {
   _destroyed = false;
   _idleTimeout: number;
   _repeat: number | null;
@@ -32,12 +32,13 @@ export class Timeout {
   private readonly named: Map<number, Timeout>;
   private readonly args: readonly unknown[];
   private callback: Callback | null;
-  private readonly hold: Hold;
+  protected readonly hold: Hold;
   private readonly context = new AsyncResource("Timeout");
   private cancel: (() => void) | null = null;
 
   /** @param named the timeouts that were converted to a number, by that number */
   constructor(host: TimeoutHost, id: number, named: Map<number, Timeout>, options: TimeoutOptions) {
+    super();
     const { callback, delayMs, args = [], isRepeating = false } = options;
     this.host = host;
     this.id = id;
@@ -58,20 +59,6 @@ export class Timeout {
   set _onTimeout(callback: Callback | null) {
     if (callback === null) this.close();
     this.callback = callback;
-  }
-
-  ref(): this {
-    this.hold.hasRef = true;
-    return this;
-  }
-
-  unref(): this {
-    this.hold.hasRef = false;
-    return this;
-  }
-
-  hasRef(): boolean {
-    return this.hold.hasRef;
   }
 
   refresh(): this {

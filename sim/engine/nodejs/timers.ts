@@ -1,7 +1,7 @@
 /** The timers of one program or script: all that `node:timers` exports, and the global functions of the same names. */
 import timers from "node:timers";
 import { promisify } from "node:util";
-import { Hold } from "./hold.ts";
+import { Hold, Holder } from "./hold.ts";
 import { type Callback, DELAY_MS_MAX, Timeout, type TimeoutHost } from "./timeout.ts";
 import { createTimerPromises, type TimerPromises } from "./timer-promises.ts";
 
@@ -25,12 +25,13 @@ export interface Timers {
   readonly promises: TimerPromises;
 }
 
-export class Immediate {
+export class Immediate extends Holder {
   _destroyed = false;
-  private readonly hold: Hold;
+  protected readonly hold: Hold;
   private readonly callOff: () => void;
 
   constructor(host: TimerHost, callback: Callback, args: readonly unknown[]) {
+    super();
     this.hold = new Hold(host, "Immediate");
     this.hold.begin();
     this.callOff = host.nextTurn(() => {
@@ -41,20 +42,6 @@ export class Immediate {
       this._destroyed = true;
       Reflect.apply(callback, this, args);
     });
-  }
-
-  ref(): this {
-    this.hold.hasRef = true;
-    return this;
-  }
-
-  unref(): this {
-    this.hold.hasRef = false;
-    return this;
-  }
-
-  hasRef(): boolean {
-    return this.hold.hasRef;
   }
 
   [Symbol.dispose](): void {
