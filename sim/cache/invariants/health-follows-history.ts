@@ -42,19 +42,13 @@ export const healthFollowsHistory = defineInvariant({
   check: ({ health = [], plan }) => {
     const thresholds = { ...USUAL, ...plan.thresholds };
     const mayForget = movesMachines(plan) || hasFault(plan, "new-name");
-    return health.flatMap((incarnation) => checkIncarnation(incarnation, thresholds, mayForget));
+    return health.flatMap((incarnation) =>
+      [...groupBy(incarnation.notes, ({ peer }) => peer)].flatMap(
+        ([peer, notes]) => checkPeer(incarnation, peer, notes, thresholds, mayForget) ?? [],
+      ),
+    );
   },
 });
-
-function checkIncarnation(
-  incarnation: IncarnationHealth,
-  thresholds: Thresholds,
-  mayForget: boolean,
-): Counterexample[] {
-  return [...groupBy(incarnation.notes, ({ peer }) => peer)].flatMap(
-    ([peer, notes]) => checkPeer(incarnation, peer, notes, thresholds, mayForget) ?? [],
-  );
-}
 
 function checkPeer(
   incarnation: IncarnationHealth,

@@ -86,29 +86,14 @@ function loaderTimes({ loads }: RunRecord): ReadonlyMap<string, number> {
 }
 
 /** Returns the round trips that the operation needs, or null if that is unknown. */
-function roundTripsOf(
-  { kind, result, input }: Operation,
-  { get, set, delete: remove, touch, compareAndSet, fill }: RoundTrips,
-): number | null {
-  if (result !== "ok") return null;
-  switch (kind) {
-    case "get":
-      return get;
-    case "set":
-      return set;
-    case "delete":
-      return remove;
-    case "touch":
-      return touch;
-    case "compareAndSet":
-      // Allow for either operation, because a client that has not yet seen a value of the key sends a get instead of the
-      // compare-and-set.
-      return Math.max(get, compareAndSet ?? 0);
-    case "getOrLoad":
-      return waitsForOthers(input) ? null : get + fill;
-    case "call":
-      return null;
-  }
+function roundTripsOf({ kind, result, input }: Operation, roundTrips: RoundTrips): number | null {
+  const { get, compareAndSet = 0, fill } = roundTrips;
+  if (result !== "ok" || kind === "call") return null;
+  // Allow for either operation, because a client that has not yet seen a value of the key sends a get instead of the
+  // compare-and-set.
+  if (kind === "compareAndSet") return Math.max(get, compareAndSet);
+  if (kind === "getOrLoad") return waitsForOthers(input) ? null : get + fill;
+  return roundTrips[kind];
 }
 
 function waitsForOthers(input: Operation["input"]): boolean {

@@ -1,8 +1,8 @@
 import { defineInvariant } from "../../engine/check/counterexample.ts";
 import { countOperations } from "../../engine/check/decisive-reads.ts";
 import { regular } from "../../engine/check/invariants/regular.ts";
-import type { Operation } from "../../engine/contract/history.ts";
 import { hasFault } from "../adapter/uses.ts";
+import { isMiss } from "./with-eviction.ts";
 
 /**
  * The invariant `regular` without its check of misses, since any read may miss after data loss. It applies even if the run
@@ -26,7 +26,3 @@ export const noOutdatedHit = defineInvariant({
   },
   check: (run) => regular.check({ ...run, history: run.history.filter((operation) => !isMiss(operation)) }),
 });
-
-function isMiss({ kind, value, effect, found = null }: Operation): boolean {
-  return kind === "get" ? value === null : effect === "found" && found === null;
-}

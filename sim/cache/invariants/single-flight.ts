@@ -40,11 +40,6 @@ export const singleFlight = defineInvariant({
   },
 });
 
-interface Pair {
-  readonly loads: readonly [Load, Load];
-  readonly operations: readonly [Operation, Operation];
-}
-
 /** Whether the operation may have changed its key's version. API calls are excluded because they write only their own keys. */
 function mayChange({ kind, result, effect }: Operation): boolean {
   return kind !== "get" && kind !== "call" && result !== "fail" && effect !== "found";
@@ -65,7 +60,7 @@ function firstOverlap(
   operations: ReadonlyMap<string, Operation>,
   changes: readonly Operation[],
   allowanceUs: number,
-): Pair | null {
+): readonly [Loaded, Loaded] | null {
   let before: Loaded | null = null;
   for (const load of loads) {
     const operation = operations.get(load.operation);
@@ -80,14 +75,16 @@ function firstOverlap(
           change.callUs <= load.fromUs &&
           effectEndUs(change) >= own[0].callUs,
       );
-      if (!hasChanged) return { loads: [before.load, load], operations: own };
+      if (!hasChanged) return [before, { load, operation }];
     }
     if (before === null || load.untilUs > before.load.untilUs) before = { load, operation };
   }
   return null;
 }
 
-function describe(key: string, { loads: [first, second], operations }: Pair): Counterexample {
+function describe(key: string, pair: readonly [Loaded, Loaded]): Counterexample {
+  const [{ load: first }, { load: second }] = pair;
+  const operations = pair.map(({ operation }) => operation);
   return {
     key,
     summary:

@@ -155,6 +155,6 @@ function refusalsIn({ policy }: Plan): (operation: Operation) => boolean {
     returnUs <= deadlineUs;
 }
 
-function isMiss({ kind, value, effect, found = null }: Operation): boolean {
+export function isMiss({ kind, value, effect, found = null }: Operation): boolean {
   return kind === "get" ? value === null : effect === "found" && found === null;
 }
