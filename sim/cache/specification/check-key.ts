@@ -9,6 +9,7 @@ import { foundBy, possibleWrites } from "./commands.ts";
 import type { Step } from "./key-state.ts";
 import { contextOf } from "./key-steps.ts";
 import { isRead, searchOrder } from "./search-order.ts";
+import { countWhile } from "../../engine/kernel/collections.ts";
 
 const EFFORT = { base: 1_000_000, perStep: 200 };
 const SHOWN_MAX = 12;
@@ -68,13 +69,9 @@ function shortestPrefix(steps: readonly Step[], isIllegal: IsIllegal): { wrong: 
       .filter((step) => ended.has(step) || (step.fromUs <= (byEnd[index] as Step).untilUs && !isRead(step)))
       .map((step) => (ended.has(step) ? step : { ...step, untilUs: Infinity }));
   }
-  let [low, high] = [0, byEnd.length - 1];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isIllegal(upTo(middle))) high = middle;
-    else low = middle + 1;
-  }
-  return { wrong: byEnd[low] as Step, prefix: upTo(low) };
+  // The whole history is known to be illegal, so the last response needs no search.
+  const legalCount = countWhile([...byEnd.keys()].slice(0, -1), (index) => !isIllegal(upTo(index)));
+  return { wrong: byEnd[legalCount] as Step, prefix: upTo(legalCount) };
 }
 
 /**

@@ -1,4 +1,4 @@
-import { compareTexts } from "../kernel/collections.ts";
+import { compareTexts, groupBy } from "../kernel/collections.ts";
 
 /** The `CodePoint` name that marks a statement which writes to a data store. */
 export const WRITE = "write";
@@ -25,12 +25,8 @@ export const comparePoints = (a: CodePoint, b: CodePoint): number =>
 
 /** Adds up the entries of each file. The result does not depend on their order. */
 export function mergeCoverage(all: readonly FileCoverage[]): FileCoverage[] {
-  const merged = new Map<string, FileCoverage>();
-  for (const each of all) {
-    const other = merged.get(each.file);
-    merged.set(each.file, other === undefined ? each : mergeFile(other, each));
-  }
-  return [...merged.values()].sort((a, b) => compareTexts(a.file, b.file));
+  const files = [...groupBy(all, ({ file }) => file).values()];
+  return files.map((own) => own.reduce(mergeFile)).sort((a, b) => compareTexts(a.file, b.file));
 }
 
 /** Merges two coverages of one file. Their points can differ, if two bundles contain different parts of the file. */

@@ -125,7 +125,7 @@ export function collectRecord(simulation: Simulation, phases: Phases): RunRecord
     keyEvents: [...world.hooks.keyEvents],
     ...(world.hooks.claims.size > 0 && { claims: claimsUntil(world.hooks.claims, Infinity) }),
     audit: audit.incarnations(),
-    health: health.incarnations(),
+    health: health.all,
     ...(simulation.statuses !== undefined && { statuses: simulation.statuses }),
     disks: world.diskStatistics,
     accounts: accounts.incarnations(),

@@ -13,6 +13,7 @@ import { machinesByLane } from "../world/machines/lanes.ts";
 import { ARRIVALS } from "../world/network/transit.ts";
 import type { BuiltWorld } from "../world/world.ts";
 import type { Clients } from "./clients.ts";
+import { countEach } from "../kernel/collections.ts";
 
 interface BudgetedRun {
   readonly plan: Plan;
@@ -66,8 +67,8 @@ class BusySample {
   readonly stop: () => void;
   private readonly kernel: Kernel;
   private readonly machineAt: (lane: number) => string | null;
-  private readonly events = new Map<string, number>();
-  private readonly messages = new Map<string, number>();
+  private readonly events: string[] = [];
+  private readonly messages: string[] = [];
 
   constructor({ plan, system, kernel, world: { moments } }: BudgetedRun) {
     const { frameListener } = moments;
@@ -76,7 +77,7 @@ class BusySample {
     this.stop = () => void (moments.frameListener = frameListener);
     moments.frameListener = (from, frame, message) => {
       const kind = system.ownKindOf?.(frame) ?? system.kindOf?.(frame) ?? "unnamed";
-      count(this.messages, `${kind} from ${from}`);
+      this.messages.push(`${kind} from ${from}`);
       frameListener?.(from, frame, message);
     };
   }
@@ -84,7 +85,7 @@ class BusySample {
   noteEvent(): void {
     const { lane } = this.kernel;
     const machine = this.machineAt(lane) ?? "the clients";
-    count(this.events, lane >= ARRIVALS ? `arrivals at ${machine}` : `timers and callbacks of ${machine}`);
+    this.events.push(lane >= ARRIVALS ? `arrivals at ${machine}` : `timers and callbacks of ${machine}`);
   }
 
   error(): RunawayError {
@@ -92,7 +93,7 @@ class BusySample {
     const parts = [
       // The text before the colon identifies the failure, so it has no details.
       `the system sends messages or sets timers without end: the run exceeded its event budget at ${nowUs / 1000} ms, after ${eventCount} events`,
-      ...(this.messages.size > 0 ? [`Busiest messages: ${busiest(this.messages)}`] : []),
+      ...(this.messages.length > 0 ? [`Busiest messages: ${busiest(this.messages)}`] : []),
       `Busiest events: ${busiest(this.events)}`,
       `The last event belongs to ${cause.label}`,
       "If this much work is intended, raise eventBudget in the scenario or plan",
@@ -101,12 +102,7 @@ class BusySample {
   }
 }
 
-function count(counts: Map<string, number>, name: string): void {
-  counts.set(name, (counts.get(name) ?? 0) + 1);
-}
-
-function busiest(counts: ReadonlyMap<string, number>): string {
-  const total = [...counts.values()].reduce((a, b) => a + b);
-  const top = [...counts].sort(([, a], [, b]) => b - a).slice(0, NAMES_MAX);
-  return top.map(([name, each]) => `${name} (${Math.round((100 * each) / total)}%)`).join(", ");
+function busiest(names: readonly string[]): string {
+  const top = [...countEach(names)].sort(([, a], [, b]) => b - a).slice(0, NAMES_MAX);
+  return top.map(([name, each]) => `${name} (${Math.round((100 * each) / names.length)}%)`).join(", ");
 }

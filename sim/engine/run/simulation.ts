@@ -10,7 +10,7 @@ import type { MachineEnv } from "../world/machines/machine-env.ts";
 import { type BuiltWorld, createWorld, type WorldOptions } from "../world/world.ts";
 import { type Accounts, createAccounts } from "../contract/accounts.ts";
 import { type AuditLedger, createAuditLedger } from "../contract/audit-ledger.ts";
-import { createHealthLedger, type HealthLedger } from "../contract/health-ledger.ts";
+import type { HealthNote } from "../contract/health-ledger.ts";
 import type { Host } from "../contract/host.ts";
 import type { Rejection, RunRecord } from "../contract/invariant.ts";
 import { hasRule, type Plan } from "../contract/plan.ts";
@@ -42,10 +42,13 @@ import { ReportCollector } from "./report-collector.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { Origin } from "../world/origin/origin.ts";
 import { createEventBudget } from "./event-budget.ts";
+import { byIncarnation, type ByIncarnation } from "../contract/by-incarnation.ts";
+import { memoized } from "../kernel/collections.ts";
 
 export interface Observations {
   readonly audit: AuditLedger;
-  readonly health: HealthLedger;
+  /** The health checks of each incarnation, in the order of their first checks. */
+  readonly health: ByIncarnation<{ readonly notes: HealthNote[] }>;
   readonly accounts: Accounts;
   /** The time of each crash, keyed by `machine@incarnation`. */
   readonly crashedAtUs: Map<string, number>;
@@ -319,7 +322,11 @@ function observeNote(simulation: Simulation, machine: string, incarnation: numbe
   if (note.contradiction !== undefined && isWithinBudget(plan, kernel.nowUs))
     contradictions.push(note.contradiction);
   if (note.survived !== undefined) rejections.push({ machine, message: note.survived });
-  if (note.checked !== undefined) health.note(machine, incarnation, kernel.nowUs, note.checked);
+  if (note.checked !== undefined) {
+    const { notes } = health.of(machine, incarnation);
+    for (const { peer, latencyMs, status, meanMs } of note.checked)
+      notes.push({ peer, latencyMs, status, meanMs, atUs: kernel.nowUs });
+  }
   if (operation !== null && edge !== null) {
     audit.note({ atUs: kernel.nowUs, machine, incarnation, type, operation, edge });
   }
@@ -358,7 +365,7 @@ function buildKernel(
 function createObservations(host: Host | undefined): Observations {
   return {
     audit: createAuditLedger(),
-    health: createHealthLedger(),
+    health: byIncarnation(() => ({ notes: [] })),
     accounts: createAccounts(),
     crashedAtUs: new Map(),
     rejections: [],
@@ -380,13 +387,7 @@ function createObservations(host: Host | undefined): Observations {
  */
 function describeOnce<Description>(describe: (frame: Uint8Array) => Description): typeof describe {
   const described = new WeakMap<Uint8Array, Description>();
-  return (frame) => {
-    const known = described.get(frame);
-    if (known !== undefined) return known;
-    const description = describe(frame);
-    described.set(frame, description);
-    return description;
-  };
+  return (frame) => memoized(described, frame, () => describe(frame));
 }
 
 function toObject(data: unknown): object {

@@ -6,6 +6,7 @@ import type { Round, Workload } from "../../contract/workload.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 import type { Popularity } from "../scenario/scenario-workload.ts";
 import type { TraceExcerpt, TraceRow } from "./draw-plan-recorded.ts";
+import { countWhile } from "../../kernel/collections.ts";
 
 /**
  * Draws the clients' operations. In each round, each client performs one operation at a random moment. With a rate, there are no
@@ -185,13 +186,18 @@ function keyWeight(popularity: Popularity | undefined, count: number, index: num
  * distribution. This is exact and takes O(count) once, and O(log count) for each draw.
  */
 function createZipfPicker(exponent: number, count: number): KeyPicker {
-  const sums = new Float64Array(count);
+  const sums: number[] = [];
   let sum = 0;
   for (let rank = 1; rank <= count; rank++) {
     sum += Math.exp(-exponent * Math.log(rank));
-    sums[rank - 1] = sum;
+    sums.push(sum);
   }
-  return (draw) => firstAbove(sums, draw.uniform("key") * sum);
+  return (draw) => {
+    const value = draw.uniform("key") * sum;
+    const index = countWhile(sums, (each) => each <= value);
+    // Rounding may leave no sum above the value.
+    return Math.min(index, count - 1);
+  };
 }
 
 function createHotPicker(hot: number, share: number, count: number): KeyPicker {
@@ -200,16 +206,4 @@ function createHotPicker(hot: number, share: number, count: number): KeyPicker {
     const isHot = cold === 0 || draw.uniform("hot") < share;
     return isHot ? draw.int("key", 0, hot - 1) : hot + draw.int("key", 0, cold - 1);
   };
-}
-
-/** The index of the first sum above a value, by bisection. The last index if rounding leaves none. */
-function firstAbove(sums: Float64Array, value: number): number {
-  let low = 0;
-  let high = sums.length - 1;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sums[middle] as number) > value) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }

@@ -62,11 +62,7 @@ export function isBlank({ fields, problem }: CsvRecord): boolean {
 function byNames(file: string, tables: readonly Table[], { columns }: ScenarioTrace): CsvDialect {
   for (const { delimiter, rows } of tables) {
     for (const { line, fields } of rows.slice(0, HEADER_ROWS_MAX)) {
-      const places = {
-        key: placeOf(columns.key, fields),
-        operation: placeOf(columns.operation, fields),
-        time: placeOf(columns.time, fields),
-      };
+      const places = placesOf(columns, fields);
       if (Object.values(places).includes(null)) continue;
       const twice = Object.values(columns).find(
         (column) => fields.filter((name) => name.trim() === column).length > 1,
@@ -98,6 +94,13 @@ function byNames(file: string, tables: readonly Table[], { columns }: ScenarioTr
   );
 }
 
+function placesOf(
+  { key, operation, time }: ScenarioTrace["columns"],
+  names: readonly string[],
+): Record<TraceColumn, number | null> {
+  return { key: placeOf(key, names), operation: placeOf(operation, names), time: placeOf(time, names) };
+}
+
 function placeOf(column: string | number | undefined, names: readonly string[]): number | null {
   if (column === undefined) return -1;
   if (typeof column === "number") return column - 1;
@@ -126,11 +129,7 @@ function byNumbers(file: string, tables: readonly Table[], { columns, header }: 
         first,
         rows.filter(({ line }) => line > first.line),
       ));
-  const places = {
-    key: placeOf(columns.key, []) as number,
-    operation: placeOf(columns.operation, []) as number,
-    time: placeOf(columns.time, []) as number,
-  };
+  const places = placesOf(columns, []) as Record<TraceColumn, number>;
   return { delimiter, headerLine: hasHeader ? first.line : 0, places };
 }
 
