@@ -6,12 +6,7 @@ import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { type SafeLoadOptions, safeLoadSchema } from "./safe-load.ts";
 import { SEEDS_MAX } from "./statistics.ts";
 import { type Sweep, sweepSchema } from "./sweep.ts";
-import {
-  storyText,
-  textUpTo,
-  wholeNumber,
-  nonEmptyList,
-} from "../../engine/plan/scenario/bounded-values.ts";
+import { storyText, textUpTo, wholeNumber, nonEmptyList } from "../../engine/plan/scenario/bounded-values.ts";
 
 /**
  * A study compares policies under the same networks, faults and workloads. It runs every combination with the
@@ -48,9 +43,7 @@ export const studySchema = z.strictObject({
   story: storyText.describe("The question that the study answers, in a few sentences."),
   scenario: partOfScenario
     .default({})
-    .describe(
-      "What all combinations have in common: the fields of a scenario, except its name and story.",
-    ),
+    .describe("What all combinations have in common: the fields of a scenario, except its name and story."),
   policies: z
     .array(policyText)
     .min(1, "expected at least one policy")
@@ -68,9 +61,7 @@ export const studySchema = z.strictObject({
     "Clusters by name, each as a scenario's `cluster`, with `config`, `cache`, `timing`, `thresholds`, `cpu`, `disk`, `origin` and `application` besides; fields that are not there " +
       "are those of `scenario`.",
   ),
-  networks: axis.describe(
-    "Networks by name, each as a scenario's `network`. Default: that of `scenario`.",
-  ),
+  networks: axis.describe("Networks by name, each as a scenario's `network`. Default: that of `scenario`."),
   faults: axis.describe(
     "Profiles of faults by name, each as a scenario's `faults`. Default: those of `scenario`.",
   ),
@@ -95,12 +86,8 @@ export const studySchema = z.strictObject({
       "messages",
     ])
     .describe("What is measured; `cache-sim explore --measures` lists them all."),
-  baseline: policyText
-    .optional()
-    .describe("The policy that the others are compared to. Default: the first."),
-  seeds: wholeNumber(2, SEEDS_MAX)
-    .default(100)
-    .describe("The maximum number of seeds, starting at seed 1."),
+  baseline: policyText.optional().describe("The policy that the others are compared to. Default: the first."),
+  seeds: wholeNumber(2, SEEDS_MAX).default(100).describe("The maximum number of seeds, starting at seed 1."),
   confirmSeeds: wholeNumber(0, SEEDS_MAX)
     .refine((count) => count !== 1, "expected 0, or at least 2")
     .optional()
@@ -121,9 +108,7 @@ export const studySchema = z.strictObject({
     }))
     .refine(({ downShare }) => downShare < 1, "a node would always be down: lower rate or repair")
     .optional()
-    .describe(
-      "How often each node fails, and for how long, such as { rate: 4/year, repair: 22h }.",
-    ),
+    .describe("How often each node fails, and for how long, such as { rate: 4/year, repair: 22h }."),
   precision: share
     .optional()
     .describe(
@@ -131,9 +116,7 @@ export const studySchema = z.strictObject({
     ),
   cost: textUpTo(64)
     .optional()
-    .describe(
-      "The measure that ranks the policies that meet all bounds. Default: cpu-time or price.",
-    ),
+    .describe("The measure that ranks the policies that meet all bounds. Default: cpu-time or price."),
   bounds: z
     .array(textUpTo(200))
     .max(50)
@@ -200,13 +183,7 @@ export interface Study {
 export type ConditionParts = Omit<StudyCondition, "scenarios">;
 
 /** The names to which a bound can be restricted with `in`. */
-export function partNames({
-  cluster,
-  network,
-  faults,
-  workload,
-  sweep = ONLY,
-}: ConditionParts): string[] {
+export function partNames({ cluster, network, faults, workload, sweep = ONLY }: ConditionParts): string[] {
   return [cluster, network, faults, workload, sweep].filter((name) => name !== ONLY);
 }
 
@@ -230,9 +207,7 @@ export function scenarioName(
 ): string {
   const swept = sweep === undefined ? ONLY : `${sweep} ${point}`;
   return (
-    [setting, cluster, network, faults, workload, swept]
-      .filter((part) => part !== ONLY)
-      .join(", ") || "all"
+    [setting, cluster, network, faults, workload, swept].filter((part) => part !== ONLY).join(", ") || "all"
   );
 }
 
