@@ -102,10 +102,7 @@ export const studySchema = z.strictObject({
     ),
   nodeFailures: z
     .strictObject({ rate: frequency, repair: duration })
-    .transform((given) => ({
-      ...given,
-      downShare: (given.rate * given.repair) / (365 * 86_400_000),
-    }))
+    .transform((given) => ({ ...given, downShare: (given.rate * given.repair) / (365 * 86_400_000) }))
     .refine(({ downShare }) => downShare < 1, "a node would always be down: lower rate or repair")
     .optional()
     .describe("How often each node fails, and for how long, such as { rate: 4/year, repair: 22h }."),
