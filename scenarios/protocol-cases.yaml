@@ -1,7 +1,7 @@
 # yaml-language-server: $schema=./scenario.schema.json
 
 # Each seed is one simple case: one fault that the policy claims to survive hits the leader, a follower or a restarted node, at one
-# moment. Every node gets reads while a write is blocked, and again after the fault.
+# moment. Some cases are short sequences of faults. Every node gets reads while a write is blocked, and again after the fault.
 #
 # What a cache gets wrong: it measures a lease with the wall clock, serves an uncommitted write, or never repeats a lost request.
 #
@@ -9,7 +9,7 @@
 name: protocol-cases
 tags: [network, machines, protocol]
 story: >
-  One fault hits one role at one moment. No node may return a wrong value, and the remaining nodes must keep serving.
+  One fault, or a short sequence of faults, hits one role. No node may return a wrong value, and the remaining nodes must keep serving.
 
 cluster: { machines: 3, replication: 3, durability: journal }
 

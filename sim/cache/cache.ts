@@ -80,6 +80,7 @@ export function createCacheSystem(
         refuses(plan) ? { f: "delete" } : { f: "set", input: { value: id } },
         { f: "get" },
       ],
+      expiringWrite: (value, ttlMs) => ({ f: "set", input: { value, ttlMs } }),
     },
     processes: [...new Set(choice.flatMap(({ background }) => background))],
     programs: cachePrograms,

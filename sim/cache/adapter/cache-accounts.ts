@@ -9,7 +9,7 @@ import type { Plan } from "../../engine/contract/plan.ts";
 import type { MachineTimers } from "../../engine/world/clocks/machine-clock.ts";
 import type { Holdings } from "../monitors/holdings.ts";
 import { evicts, type IdleAllowance, refuses } from "./cache-settings.ts";
-import { corrupts, mayChangeEpoch } from "./uses.ts";
+import { corrupts, hasFault, mayChangeEpoch } from "./uses.ts";
 import { planOperationCount } from "../../engine/plan/arrivals.ts";
 
 /** The error with which a node rejects requests until it has read its disk. */
@@ -298,7 +298,7 @@ function unreadIn({ rejectedFrames }: Stats, plan: Pick<Plan, "faults" | "networ
 /** Counts disk failures that no injected sync failure explains. A full or slow disk, or a power loss, does not count as a failure. */
 function diskFailuresIn({ disk }: Stats, { faults }: Pick<Plan, "faults">): number {
   const count = disk?.failures ?? 0;
-  return count === 0 || faults.some(({ kind }) => kind === "sync-failure") ? 0 : count;
+  return count === 0 || hasFault({ faults }, "sync-failure") ? 0 : count;
 }
 
 /**

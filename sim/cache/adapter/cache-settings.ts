@@ -18,6 +18,7 @@ import { membersAtFirst } from "../../engine/contract/members.ts";
 import { checksAccounting, type Plan } from "../../engine/contract/plan.ts";
 import { parseSubject } from "../../engine/contract/subject-text.ts";
 import type { SmallWorld } from "../../engine/contract/system.ts";
+import { injects } from "../../engine/world/faults/simple-case.ts";
 
 /** The `Timing` fields that a plan may set. The deadline is excluded, because each operation has its own. */
 export const TIMINGS = {
@@ -295,7 +296,7 @@ export function keepingOf(
     awaitsCatchUp: awaitsCatchUp(background),
     nodeCountMax: cluster.machines.length + faults.filter(({ kind }) => kind === "new-name").length,
     replication: hasFixedOwners ? replication : null,
-    fillsDisks: disk?.capacityBytes !== undefined || faults.some(({ kind }) => kind === "full-disk"),
+    fillsDisks: disk?.capacityBytes !== undefined || faults.some((fault) => injects(fault, "full-disk")),
     ...(cluster.discovery === true && { addresses: membersAtFirst({ cluster }) }),
   };
 }

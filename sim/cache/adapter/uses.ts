@@ -6,6 +6,7 @@ import { promisedUntil } from "../../engine/contract/conditional-promises.ts";
 import { promisesOf } from "../../engine/contract/subject-text.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { steadyLoss } from "../../engine/run/loss-budget.ts";
+import { injects } from "../../engine/world/faults/simple-case.ts";
 import { evicts, usesLru } from "./cache-settings.ts";
 import { isApiOperation } from "../workload/api-names.ts";
 import { isRedisOperation } from "../workload/redis-input.ts";
@@ -104,7 +105,7 @@ export function hasFault(
   { faults }: Pick<Plan, "faults">,
   ...kinds: readonly Plan["faults"][number]["kind"][]
 ): boolean {
-  return faults.some(({ kind }) => kinds.includes(kind));
+  return faults.some((fault) => kinds.some((kind) => injects(fault, kind)));
 }
 
 const scriptFaults = new WeakMap<Plan, Plan["faults"]>();

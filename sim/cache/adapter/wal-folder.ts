@@ -8,6 +8,7 @@ import type { Gauge } from "../../engine/contract/accounts.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
 import { createSimulatedComputer, type SimulatedComputer } from "./simulated-computer.ts";
+import { hasFault } from "./uses.ts";
 
 /** A limit on system calls at one instant, which is higher than any node start needs. */
 const CALLS_AT_ONCE_MAX = 10_000;
@@ -60,7 +61,7 @@ export function openFolder(
       const found = await readCopies(FOLDER, computer);
       // The recorded replication factor may be missing after a crash, or because the disk was full.
       const isRight = [noted, found].every((copies) => copies === replication || copies === null);
-      if (!isRight || (found === null && !faults.some(({ kind }) => kind === "full-disk"))) {
+      if (!isRight || (found === null && !hasFault({ faults }, "full-disk"))) {
         throw new Error(
           `a folder said that there were ${noted} copies, then ${found}, and it is ${replication}`,
         );

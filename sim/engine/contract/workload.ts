@@ -99,6 +99,8 @@ export interface Workload {
    * @param id the name of the attempt, unique in the run
    */
   progress?(plan: Plan, id: string, draw: Draw): readonly OperationChoice[];
+  /** A write of a value that expires. Without this method, no simple case tests expiry. */
+  expiringWrite?(id: string, ttlMs: number): OperationChoice;
   /** How to probe for lost writes. Without this, only the last write of each key can be checked. */
   readonly durabilityProbe?: {
     /** Converts an operation to an unconditional write of the same value without a TTL. Returns null if it stores no value. */

@@ -19,13 +19,14 @@ function casesOf(declared: Partial<SubjectGuarantees>) {
 }
 
 // Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost messages,
-// plus the 3 cases under load.
+// plus the 3 cases under load, plus the sequences. Of those, 6 need a journal, and 3 others restart a node.
+// This system has no workload, so it lacks the sequence with a value that expires.
 test.each<[Partial<SubjectGuarantees>, number]>([
-  [{}, 3 * 11 * 3 + 2 * 7 + 3],
-  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7 + 3],
-  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6 + 3],
-  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6 + 3],
-  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4 + 3],
+  [{}, 3 * 11 * 3 + 2 * 7 + 3 + 12],
+  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7 + 3 + 12],
+  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6 + 3 + 12],
+  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6 + 3 + 6],
+  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4 + 3 + 3],
 ])("a policy that declares %j is tested with %i distinct systematic fault cases", (declared, count) => {
   const names = casesOf(declared).map(caseName);
   expect([names.length, new Set(names).size]).toEqual([count, count]);
@@ -42,7 +43,7 @@ test("seed N runs the N-th systematic fault case, wrapping around after the last
       .faults.filter(isTerm)
       .map((term) => term.case);
   expect(cases[0]).toEqual({ role: "leader", fault: "isolated", moment: "acknowledged" });
-  expect([1, 7, 116, 117].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[115]], [cases[0]]]);
+  expect([1, 7, 129, 130].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[128]], [cases[0]]]);
 });
 
 test("under a time budget, a short list of cases runs before a scenario with a far higher weight", () => {
@@ -97,7 +98,7 @@ test("the report says how many systematic fault cases ran, and names those that 
     },
   ]);
   expect(caseTexts([row], false)).toEqual([
-    "Simple cases under abd: 1 of 6 ran. They include no disk errors, expiring values or repeated crashes.",
+    "Simple cases under abd: 1 of 6 ran.",
     "Not run under abd: c; d; e; and 1 more (see --full).",
     "Not set up under abd: b.",
   ]);

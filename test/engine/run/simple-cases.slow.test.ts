@@ -4,15 +4,11 @@ import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { knownInvariants } from "../../../sim/cache/invariants/index.ts";
 import { explain } from "../../../sim/campaign/explain/explain.ts";
 import type { System } from "../../../sim/engine/contract/system.ts";
-import { listCases } from "../../../sim/engine/plan/draw/simple-cases.ts";
-import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { shrink } from "../../../sim/engine/shrink/shrink.ts";
-import { caseName } from "../../../sim/engine/world/faults/simple-case.ts";
-import { loadedScenario } from "../../support/scenario-files.ts";
+import { planOfSimpleCase } from "../../support/simple-case-plan.ts";
 
 const FILE = "./read-leases.mjs";
-const scenario = loadedScenario("protocol-cases");
 const names = ["linearizable", "operations-end"];
 const invariants = knownInvariants.filter(({ name }) => names.includes(name));
 const { createPolicy } = (await import(pathToFileURL("test/fixtures/protocols/read-leases.mjs").href)) as {
@@ -22,9 +18,7 @@ const { createPolicy } = (await import(pathToFileURL("test/fixtures/protocols/re
 const systemWith = (bug?: string) => cacheSystem.withPolicy?.(FILE, { policy: createPolicy(bug) }) as System;
 
 function planOfCase(system: System, policy: string, name: string) {
-  const seed = listCases(scenario, system, policy).map(caseName).indexOf(name) + 1;
-  assert(seed > 0, `no case is called "${name}"`);
-  return preparePlan(scenario, { seed, system, policy, invariants: names });
+  return planOfSimpleCase(system, policy, name, names);
 }
 
 const runCase = (system: System, policy: string, name: string) =>

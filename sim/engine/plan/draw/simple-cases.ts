@@ -1,7 +1,13 @@
 /** Lists the simple cases of a policy or variant: each role, with each fault that it claims to survive, at each moment. */
 import { subjectBaseName } from "../../contract/subject-text.ts";
 import type { System } from "../../contract/system.ts";
-import { PLAIN_MOMENTS, type SimpleCase, simpleCaseSchema } from "../../world/faults/simple-case.ts";
+import {
+  crashesIn,
+  isSequence,
+  PLAIN_MOMENTS,
+  type SimpleCase,
+  simpleCaseSchema,
+} from "../../world/faults/simple-case.ts";
 import { asksForCases } from "../../world/faults/term.ts";
 import type { Scenario } from "../scenario/scenario.ts";
 
@@ -10,7 +16,7 @@ const { shape } = simpleCaseSchema;
 /** Returns the cases with the likeliest first, or none if the scenario does not ask for them. Seed N runs the N-th case. */
 export function listCases(
   { faults, cluster, budget }: Scenario,
-  system: Partial<Pick<System, "policies" | "survives" | "machines">>,
+  system: Partial<Pick<System, "policies" | "survives" | "machines" | "workload">>,
   policy: string,
 ): SimpleCase[] {
   if (!faults.some(asksForCases)) return [];
@@ -25,11 +31,16 @@ export function listCases(
     if (fault.startsWith("clock")) return supports?.clockFaults !== false && budget.clockSkewMs > 0;
     if (fault === "disk-loss")
       return isDurable && mayForget && machines.every((each) => system.survives?.(fault, each) !== false);
-    return mayCrash || (fault !== "crash" && fault !== "restart");
+    if (isSequence(fault) && (system.machines !== undefined || machines.length < 3)) return false;
+    if (fault === "expiry") return isDurable && system.workload?.expiringWrite !== undefined;
+    if (["full-disk", "sync-failure", "slow-disk"].includes(fault)) return isDurable;
+    return mayCrash || !crashesIn(fault);
   }
 
   const roles = shape.role.options.filter((role) => mayCrash || role !== "restarted");
-  const cases = shape.fault.options.filter(isAllowed).flatMap((fault) =>
+  const allowed = shape.fault.options.filter(isAllowed);
+  const singleFaults = allowed.filter((fault) => !isSequence(fault));
+  const cases = singleFaults.flatMap((fault) =>
     roles.flatMap((role): SimpleCase[] => [
       ...PLAIN_MOMENTS.map((moment) => ({ role, fault, moment })),
       // A clock fault comes with a partition, and causes the same messages as that partition alone.
@@ -40,11 +51,17 @@ export function listCases(
   );
   for (const moment of shape.moment.options.filter((each) => !PLAIN_MOMENTS.includes(each)))
     cases.push({ role: "leader", fault: "isolated", moment });
+  for (const fault of allowed.filter(isSequence)) {
+    cases.push({ role: "leader", fault, moment: "idle" });
+    if (!fault.endsWith("retry") && fault !== "expiry")
+      cases.push({ role: "follower", fault, moment: "idle" });
+  }
   return cases.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
 /** Another moment for the same role and fault seldom finds another bug, so the moment weighs most. */
 function rankOf({ role, fault, moment, loses }: SimpleCase): number {
+  if (isSequence(fault) || !PLAIN_MOMENTS.includes(moment)) return 15;
   // A write revokes leases, so a wrong clock does the most harm while the cluster is idle.
   const moments = fault.startsWith("clock") ? PLAIN_MOMENTS.toReversed() : shape.moment.options;
   const momentRank = loses === true ? 0 : moments.indexOf(moment);

@@ -1,12 +1,27 @@
 /** Turns the fault of a simple case into ordinary faults, once the run knows which machine has which role. */
 import type { Fault } from "../../world/faults/index.ts";
-import type { SimpleCase } from "../../world/faults/simple-case.ts";
+import { isSequence, type SimpleCase } from "../../world/faults/simple-case.ts";
 import type { Simulation } from "../simulation.ts";
 
 /** The drift of a clock, unless the system declares its own limit. A lease that keeps a tenth of its time as a margin survives it. */
 const DRIFT_PPM = 50_000;
 /** How late messages arrive. A leader should stay in office despite its lag, and a follower should time out. */
 const LAG_MS = { leader: 100, follower: 1000 };
+
+/** A placeholder for the times of a fault, which are set when the case injects it. */
+export const UNTIMED = { startMs: 0, endMs: 0 };
+
+export function cutOf(machine: string, others: string[]): Fault {
+  return { kind: "partition", ...UNTIMED, shape: "isolate-one", left: [machine], right: others };
+}
+
+export function oneWayCutOf(senders: string[], receivers: string[]): Fault {
+  return { kind: "partition", ...UNTIMED, shape: "one-way", left: senders, right: receivers };
+}
+
+export function crashOf(machine: string, keepsDisk = true): Fault {
+  return { kind: "crash", ...UNTIMED, machine, keepsDisk };
+}
 
 /**
  * A wrong clock does harm when a lease must expire, so each clock fault comes with a partition. A machine whose clock is behind is
@@ -16,27 +31,26 @@ const LAG_MS = { leader: 100, follower: 1000 };
  *
  * The clock errors stay within what the plan and the policy declare, so no guarantee is waived.
  *
- * @returns the faults, of which the first makes the machine `outsider` unavailable
+ * @returns the faults, of which the first makes the machine `outsider` unavailable. A sequence injects its own faults
  */
 export function faultsOfCase(
-  { plan, system, kernel }: Simulation,
+  { plan, system }: Simulation,
   { role, fault, moment, loses }: SimpleCase,
   members: readonly string[],
   { leader, target: machine }: Readonly<Record<"leader" | "target", string>>,
 ): { faults: Fault[]; outsider: string } {
-  const window = { startMs: kernel.nowUs / 1000, endMs: plan.phases.healMs };
+  if (isSequence(fault)) return { outsider: machine, faults: [] };
   const isAhead = fault === "clock-forward" || fault === "clock-fast";
   const outsider = isAhead ? leader : machine;
   const others = members.filter((each) => each !== outsider);
-  const cut: Fault = { kind: "partition", ...window, shape: "isolate-one", left: [outsider], right: others };
+  const cut = cutOf(outsider, others);
   if (fault === "isolated") return { outsider, faults: [cut] };
-  if (fault === "mute") return { outsider, faults: [{ ...cut, shape: "one-way" }] };
-  if (fault === "deaf")
-    return { outsider, faults: [{ ...cut, shape: "one-way", left: others, right: [machine] }] };
-  const pause: Fault = { kind: "pause", ...window, machine };
+  if (fault === "mute") return { outsider, faults: [oneWayCutOf([machine], others)] };
+  if (fault === "deaf") return { outsider, faults: [oneWayCutOf(others, [machine])] };
+  const pause: Fault = { kind: "pause", ...UNTIMED, machine };
   if (fault === "pause") return { outsider, faults: moment === "idle" && !loses ? [cut, pause] : [pause] };
   if (fault === "crash" || fault === "restart" || fault === "disk-loss")
-    return { outsider, faults: [{ kind: "crash", ...window, machine, keepsDisk: fault !== "disk-loss" }] };
+    return { outsider, faults: [crashOf(machine, fault !== "disk-loss")] };
 
   const sign = isAhead ? 1 : -1;
   const ppm = sign * (system.machines?.clockDriftPpm ?? system.clockBoundsOf?.(plan)?.driftPpm ?? DRIFT_PPM);
@@ -44,19 +58,25 @@ export function faultsOfCase(
   const clocks = isAhead && role === "follower" ? others : [machine];
   const errors = members.flatMap((each): Fault[] => {
     if (fault === "clock-slow" || fault === "clock-fast")
-      return [{ kind: "clock-drift", ...window, machine: each, ppm: clocks.includes(each) ? ppm : -ppm }];
-    return clocks.includes(each) ? [{ ...step, ...window, machine: each }] : [];
+      return [{ kind: "clock-drift", ...UNTIMED, machine: each, ppm: clocks.includes(each) ? ppm : -ppm }];
+    return clocks.includes(each) ? [{ ...step, ...UNTIMED, machine: each }] : [];
   });
   return { outsider, faults: [cut, ...errors] };
 }
 
 /** Delays the messages to a machine, and holds those from it unless it is to hand over. Its view of who leads becomes outdated. */
-export function delaysOf({ plan, kernel }: Simulation, { moment }: SimpleCase, to: string): Fault[] {
-  const window = { startMs: kernel.nowUs / 1000, endMs: plan.phases.healMs };
+export function delaysOf({ plan }: Simulation, { moment }: SimpleCase, to: string): Fault[] {
   const addedMs = moment === "late-follower" ? LAG_MS.follower : LAG_MS.leader;
   const senders = plan.cluster.machines.filter((each) => each !== to);
-  const lags = senders.map((from): Fault => ({ kind: "slow-link", ...window, from, to, factor: 1, addedMs }));
-  return moment === "handover" ? lags : [{ kind: "clog", ...window, from: to }, ...lags];
+  const lags = senders.map((from): Fault => ({
+    kind: "slow-link",
+    ...UNTIMED,
+    from,
+    to,
+    factor: 1,
+    addedMs,
+  }));
+  return moment === "handover" ? lags : [{ kind: "clog", ...UNTIMED, from: to }, ...lags];
 }
 
 /** Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of any other kind on each link. */

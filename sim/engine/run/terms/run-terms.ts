@@ -42,7 +42,7 @@ export function runTerms(simulation: Simulation): () => boolean {
     const fault = progress.remaining.shift();
     if (fault === undefined) hasEnded = true;
     else if (fault.case !== undefined)
-      new CaseRun(simulation, fault, fault.case, progress.leaders).schedule(next);
+      new CaseRun(simulation, fault, progress.leaders).schedule(fault.case, next);
     else new Term(simulation, fault, progress, next).schedule();
   }
   // A program's leader may have to be inferred from its heartbeats, which takes an undisturbed cluster.

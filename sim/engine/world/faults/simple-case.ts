@@ -1,4 +1,4 @@
-/** A simple case: one fault that hits one role at one moment. The field `case` of a `term` fault holds it. */
+/** A simple case: one fault, or a short sequence of faults, that hits one role at one moment. The field `case` of a `term` fault holds it. */
 import { z } from "zod";
 
 /** Each list has its likeliest causes of bugs first. The values are the phrases of a case's name. */
@@ -24,13 +24,28 @@ const FAULTS = {
   "clock-slow": "has a slow clock",
   "clock-fast": "has a fast clock",
 };
+/** Some bugs need two or three faults in a certain order. A sequence starts while the cluster is idle. */
+const SEQUENCES = {
+  "others-restart": "is cut off while the others restart",
+  "brief-cut": "is cut off for a moment during a write",
+  "full-disk": "has a full disk during a write, and restarts",
+  "sync-failure": "has a failing disk during a write, and restarts",
+  "slow-disk": "has a slow disk during a write, and restarts",
+  "late-retry": "is cut off while an overwritten write is retried",
+  "restart-in-retry": "restarts while an overwritten write is retried",
+  expiry: "restarts with the others after a value has expired",
+};
+
+export type CaseSequence = keyof typeof SEQUENCES;
+
+export const isSequence = (fault: string): fault is CaseSequence => Object.hasOwn(SEQUENCES, fault);
 
 const namesIn = <Name extends string>(phrases: Record<Name, string>): Name[] =>
   Object.keys(phrases) as Name[];
 
 export const simpleCaseSchema = z.strictObject({
   role: z.enum(namesIn(ROLES)),
-  fault: z.enum(namesIn(FAULTS)),
+  fault: z.enum(namesIn({ ...FAULTS, ...SEQUENCES })),
   moment: z.enum(namesIn(MOMENTS)),
   /** Each kind of message that was not sent before the fault is lost once on each link. */
   loses: z.boolean().optional(),
@@ -41,7 +56,15 @@ export type SimpleCase = z.infer<typeof simpleCaseSchema>;
 /** Before every other moment, the followers get all the load and some messages are delayed. */
 export const PLAIN_MOMENTS: readonly SimpleCase["moment"][] = ["acknowledged", "writing", "idle"];
 
+/** Whether a case with this fault crashes a machine even if the machine has no journal. */
+export const crashesIn = (fault: SimpleCase["fault"]): boolean => /crash|restart/.test(fault);
+
 export function caseName({ role, fault, moment, loses }: SimpleCase): string {
+  if (isSequence(fault)) return `${ROLES[role]} ${SEQUENCES[fault]}`;
   const when = loses === true ? "and messages are lost" : MOMENTS[moment];
   return `${ROLES[role]} ${FAULTS[fault]} ${when}`;
 }
+
+/** Whether a fault has this kind, or holds a simple case with a fault of this name, such as `full-disk`. */
+export const injects = (fault: { kind: string; case?: SimpleCase | undefined }, kind: string): boolean =>
+  fault.kind === kind || (isSequence(kind) && fault.case?.fault === kind);

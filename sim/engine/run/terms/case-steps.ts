@@ -1,0 +1,166 @@
+/** The steps of which simple cases are made: inject faults, wait, and send reads and writes to chosen machines. */
+import { PROGRESS_CLIENT } from "../../contract/history.ts";
+import { membersAtFirst } from "../../contract/members.ts";
+import type { PlanOperation } from "../../contract/plan.ts";
+import { backgroundCause } from "../../kernel/cause.ts";
+import { createDraw } from "../../kernel/draw.ts";
+import type { Fault } from "../../world/faults/index.ts";
+import type { TermFault } from "../../world/faults/term.ts";
+import { spareCountOf } from "../kept-fault.ts";
+import { primariesOf } from "../progress-clients.ts";
+import { switchFault } from "../schedule-faults.ts";
+import type { Simulation } from "../simulation.ts";
+import { crashOf } from "./case-faults.ts";
+import type { Leaders } from "./leaders.ts";
+import { TermStage } from "./stage.ts";
+
+/** The pause between two probes, the time for which a restarting machine is down, and the interval of polls. */
+export const BRIEF_MS = 20;
+/** How long a fault lasts at least if messages are lost, so that failure detectors have time to react. */
+export const LASTING_MS = 2000;
+
+/** Something to wait for. The case continues in the event after the call of `resume`. */
+type Wait = (resume: () => void) => void;
+export type Steps<Result = void> = Generator<Wait, Result, void>;
+type OnResponse = (hasSucceeded: boolean) => void;
+type Access = "read" | "write";
+/** The fields in which an operation differs from a plain read or write of the case's key. */
+type Fields = Pick<PlanOperation, "deadlineMs"> & { readonly ttlMs?: number };
+
+export class CaseSteps {
+  readonly simulation: Simulation;
+  readonly term: TermFault;
+  readonly members: readonly string[];
+  /** Whether the operations that the case waits for must succeed. They are then retried, and a failure violates liveness. */
+  isDemanding = true;
+  /** Whether the situation that the case is about has arisen. Otherwise the case does not count as run. */
+  isSetUp = false;
+  protected readonly stage: TermStage;
+  protected active: Fault[] = [];
+  protected hasStalled = false;
+  private readonly leaders: Leaders;
+  private callCount = 0;
+
+  constructor(simulation: Simulation, term: TermFault, leaders: Leaders) {
+    const members = simulation.system.workload.machines ?? membersAtFirst(simulation.plan);
+    this.simulation = simulation;
+    this.term = term;
+    this.leaders = leaders;
+    this.members = term.order.filter((machine) => members.includes(machine));
+    this.stage = new TermStage(simulation, backgroundCause(`fault/term/${term.id}`));
+  }
+
+  protected get nowMs(): number {
+    return this.simulation.kernel.nowUs / 1000;
+  }
+
+  /** Demands progress from now on only if the policy declares that operations on the key succeed without these machines. */
+  demandWithout(...absent: string[]): void {
+    const { simulation, members } = this;
+    const { plan, system, guarantees, observed } = simulation;
+    const spareCount = spareCountOf(plan, guarantees, members.length, system.parametersOf?.(plan));
+    const primaries = primariesOf(simulation, this.term.key, plan);
+    this.isDemanding = new Set(absent).size <= spareCount && !primaries.some((each) => absent.includes(each));
+    const kept = this.isDemanding ? this.active[0] : undefined;
+    observed.caseQuorum = { quorum: kept ? this.allBut(...absent) : members, kept: kept ?? null };
+  }
+
+  allBut(...absent: string[]): string[] {
+    return this.members.filter((machine) => !absent.includes(machine));
+  }
+
+  findLeader(): string | undefined {
+    const { simulation, term, leaders } = this;
+    leaders.findNew(term);
+    return leaders.isKnown
+      ? leaders.roles(term).leader
+      : primariesOf(simulation, term.key, simulation.plan)[0];
+  }
+
+  /** Makes these the active faults: starts those that are new, and then ends all others. */
+  inject(faults: Fault[]): void {
+    const { simulation, active, nowMs } = this;
+    this.active = faults;
+    for (const fault of faults.filter((each) => !active.includes(each))) {
+      Object.assign(fault, { startMs: nowMs, endMs: simulation.plan.phases.healMs });
+      switchFault(simulation, fault, "start");
+    }
+    for (const fault of active.filter((each) => !faults.includes(each))) {
+      fault.endMs = nowMs;
+      switchFault(simulation, fault, "stop");
+    }
+  }
+
+  lift(keptCount = 0): void {
+    this.inject(this.active.slice(0, keptCount));
+  }
+
+  /** Restarts the machines, with the faults `kept` in place of the active ones. Without a journal, only the first one restarts. */
+  *restart(machines: readonly string[], kept = this.active): Steps {
+    const { nodes, budget } = this.simulation;
+    const victims = budget.isDurable ? machines : machines.slice(0, 1);
+    this.inject([...kept, ...victims.map((machine) => crashOf(machine))]);
+    yield this.sleep(BRIEF_MS);
+    this.lift(kept.length);
+    yield* this.waitWhile(() => victims.some((machine) => !nodes.has(machine)));
+  }
+
+  sleep(durationMs: number): Wait {
+    return (resume) => this.stage.after(durationMs, resume);
+  }
+
+  *waitWhile(holds: () => boolean): Steps {
+    const untilMs = this.nowMs + this.term.waitMs;
+    while (holds() && this.nowMs < untilMs) yield this.sleep(BRIEF_MS);
+  }
+
+  /** Sends a machine frequent reads, without waiting for their responses, for `LASTING_MS` at most. */
+  *readUntilNewLeader(machine: string): Steps {
+    const leader = this.findLeader();
+    if (leader === undefined) return;
+    for (let ms = 0; ms < LASTING_MS && this.findLeader() === leader; ms += BRIEF_MS) {
+      this.call("read", machine);
+      yield this.sleep(BRIEF_MS);
+    }
+  }
+
+  atEach(machines: readonly string[], access: Access, fields?: Fields): Wait {
+    return (resume) => {
+      let openCount = machines.length;
+      const done = (hasSucceeded: boolean): void => {
+        this.hasStalled ||= this.isDemanding && !hasSucceeded;
+        if (this.hasStalled && this.active.length === 0)
+          this.simulation.observed.caseQuorum = { quorum: machines, kept: null };
+        if (--openCount === 0) resume();
+      };
+      for (const machine of machines) this.call(access, machine, fields, done, this.isDemanding);
+    };
+  }
+
+  protected writeOf(id: string, ttlMs?: number): object | undefined {
+    const { plan, system } = this.simulation;
+    if (ttlMs !== undefined) return system.workload.expiringWrite?.(id, ttlMs);
+    const operations = system.workload.progress?.(plan, id, createDraw(plan.seed).at(id));
+    return operations?.find(({ f }) => f !== system.workload.audit);
+  }
+
+  call(
+    access: Access,
+    machine: string,
+    { ttlMs, ...fields }: Fields = {},
+    done: OnResponse = () => {},
+    insists = false,
+  ): void {
+    const { plan, system, kernel, nodes, clients } = this.simulation;
+    const { key, id: term, waitMs } = this.term;
+    const client = `${insists ? PROGRESS_CLIENT : ""}${term}c${++this.callCount}`;
+    const choiceOf = (id: string) =>
+      access === "write" ? this.writeOf(id, ttlMs) : { f: system.workload.audit };
+    const attempt = (id: string) =>
+      ({ id, client, key, atMs: 0, ...choiceOf(id), ...fields }) as PlanOperation;
+    const untilUs = kernel.nowUs + Math.round((plan.progress?.limitMs ?? waitMs) * 1000);
+    if (insists) clients.insist(attempt, `${client}#1`, machine, untilUs, done);
+    else if (!nodes.has(machine)) done(false);
+    else clients.sendAdded(attempt(`${client}#1`), machine, ({ result }) => done(result === "ok"));
+  }
+}
