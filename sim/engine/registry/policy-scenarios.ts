@@ -62,6 +62,11 @@ export function scenarioForPolicy(scenario: Scenario, policy: Declarations): Sce
     const retryMs = Math.round(lengthMs(scenario) / RETRIES_PER_LONG_RUN);
     return { ...scenario, timing: { retryMs, ...scenario.timing } };
   }
+  const isAboutFullDisks =
+    scenario.cluster.discovery === true && scenario.faults.some(({ kind }) => kind === "full-disk");
+  // The scenarios about full disks use discovery only to resemble a deployment.
+  if (policy.supports?.membershipChanges === false && isAboutFullDisks)
+    return { ...scenario, cluster: { ...scenario.cluster, discovery: false } };
   if (!scenario.tags.includes(SCENARIO_SETS.protocol)) return scenario;
   const stored = hasJournal(policy) ? scenario : inMemory(scenario);
   return {

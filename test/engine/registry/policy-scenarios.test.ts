@@ -27,6 +27,17 @@ test.each([
   },
 );
 
+test("a policy without membership changes runs the scenarios of full disks, with fixed peers", () => {
+  const policy = { supports: { membershipChanges: false } };
+  for (const name of ["disks-fill-up", "restart-after-full-disks"]) {
+    expect(skipReason(shipped(name), policy)).toBeNull();
+    expect(scenarioForPolicy(shipped(name), policy).cluster.discovery).toBe(false);
+    expect(scenarioForPolicy(shipped(name), {}).cluster.discovery).toBe(true);
+  }
+  for (const name of ["first-start", "leftover-volume", "lost-majority", "restored-volume", "small-disks"])
+    expect(skipReason(shipped(name), policy)).toBe("supports.membershipChanges is false");
+});
+
 test('for a policy that cannot lose its disks, the scenario "protocol-crashes" omits only its disk-loss fault', () => {
   const [scenario, policy] = [shipped("protocol-crashes"), { supports: { diskLoss: false } }];
   const { faults } = scenarioForPolicy(scenario, policy);
