@@ -33,24 +33,15 @@ export async function validateFanOut(system: System): Promise<Comparison[]> {
 async function countSlow(system: System, { width, slowShare, requests }: FanOut): Promise<number> {
   const machines = namesFrom(4, "n");
   const clients = Array.from({ length: width }, (_, index) => ({ id: `c${index}`, machine: COORDINATOR }));
+  const parts = [
+    { weight: 1 - slowShare, kind: "constant" as const, ms: 1 },
+    { weight: slowShare, kind: "constant" as const, ms: SLOW_MS },
+  ];
   const plan = quietPlan(system, {
     policy: "quorum(read=1,write=1)",
     cluster: { machines, replication: 1 },
     clients,
-    network: {
-      ...QUIET_NETWORK,
-      messages: {
-        "read-reply": {
-          latency: {
-            kind: "mixture",
-            parts: [
-              { weight: 1 - slowShare, kind: "constant", ms: 1 },
-              { weight: slowShare, kind: "constant", ms: SLOW_MS },
-            ],
-          },
-        },
-      },
-    },
+    network: { ...QUIET_NETWORK, messages: { "read-reply": { latency: { kind: "mixture", parts } } } },
   });
   const keys = foreignKeys(system, plan, width);
   const operations = Array.from({ length: requests }, (_, request) =>

@@ -47,18 +47,11 @@ export function validationParts(tables: readonly ValidationTable[]): ValidationP
 
 /** @param trialCount the number of trials for each cell of the `pbs` table */
 export async function validate(
-  part: ValidationPart,
+  { table, cell }: ValidationPart,
   system: System,
   trialCount: number,
 ): Promise<Comparison[]> {
-  return part.table === "pbs" ? validatePbs(part, system, trialCount) : WHOLE_TABLES[part.table](system);
-}
-
-async function validatePbs(
-  { cell }: ValidationPart,
-  system: System,
-  trialCount: number,
-): Promise<Comparison[]> {
+  if (table !== "pbs") return WHOLE_TABLES[table](system);
   const model = models.find(({ name }) => name === cell?.model);
   if (cell === undefined || model === undefined) throw new RangeError(`no model is called "${cell?.model}"`);
   const { read, write } = cell;

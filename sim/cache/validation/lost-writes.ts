@@ -196,13 +196,8 @@ export function addedToOneKey(history: History, settleUs: number): AddedElements
   }
 
   const left = new Set<string>();
-  for (
-    let value: string | null = last;
-    value !== null && !left.has(value);
-    value = bases.get(value) ?? null
-  ) {
+  for (let value = last; value !== null && !left.has(value); value = bases.get(value) ?? null)
     left.add(value);
-  }
   return {
     acknowledged: acknowledged.length,
     lost: acknowledged.filter((value) => !left.has(value)).length,

@@ -26,13 +26,8 @@ export function originPlan(
     const draw = arrivals.at(index);
     atMs -= (1000 * Math.log(1 - draw.uniform("gap"))) / perSecond;
     if (atMs >= untilMs) break;
-    operations.push({
-      id: `c#${index}`,
-      client: "c",
-      atMs: wholeMicros(atMs),
-      f: "get",
-      key: keyOf(draw, index),
-    });
+    const key = keyOf(draw, index);
+    operations.push({ id: `c#${index}`, client: "c", atMs: wholeMicros(atMs), f: "get", key });
   }
   return quietPlan(system, {
     policy: "abd",

@@ -17,6 +17,8 @@ export interface PbsCell extends Omit<PbsSetting, "seed"> {
   readonly column: string;
 }
 
+type Source = Pick<Comparison, "table" | "by" | "remark">;
+
 const QUANTILE = 0.999;
 const SHARE = 1 - QUANTILE;
 const SEED = 1;
@@ -32,22 +34,19 @@ export async function validateCell(system: System, cell: PbsCell, trialCount: nu
   const atOnce = await runTrials(system, setting, trials, () => 0);
   const visibility = await findVisibility(system, setting, atOnce, SHARE);
   const name = `${model.name} R=${read} W=${write}`;
-  const table = "PBS";
-  const remark = model.remark === "" ? {} : { remark: model.remark };
+  const source: Source = { table: "PBS", by: "cache", ...(model.remark !== "" && { remark: model.remark }) };
 
-  const latency = (what: string, latencies: readonly number[], value: number): Comparison => {
+  const latency = (kind: string, latencies: readonly number[], value: number): Comparison => {
     const sorted = latencies.toSorted((a, b) => a - b);
     const interval = quantileInterval(sorted, QUANTILE, PUBLISHED_TRIALS);
     const ours = sorted[Math.ceil(QUANTILE * trialCount) - 1] ?? Number.NaN;
-    return judged(
-      { table, what: `${name}: ${what} p99.9, ms`, published: value, ours, interval, by: "cache", ...remark },
-      ROUNDING_MS,
-    );
+    const what = `${name}: ${kind} p99.9, ms`;
+    return judged({ ...source, what, published: value, ours, interval }, ROUNDING_MS);
   };
   const findings = [
     latency("read", atOnce.readMs, published.readMs[column] ?? Number.NaN),
     latency("write", atOnce.writeMs, published.writeMs[column] ?? Number.NaN),
-    ...visible(name, column, visibility, published.visibleMs[column] ?? Number.NaN, remark),
+    ...visible(name, column, visibility, published.visibleMs[column] ?? Number.NaN, source),
   ];
   const share = publishedAtOnce[column];
   if (read > 1 || write > 1 || share === undefined) return findings;
@@ -56,10 +55,7 @@ export async function validateCell(system: System, cell: PbsCell, trialCount: nu
   const interval = shareInterval((count / trialCount) * effective, effective);
   const ours = visibility.consistentAtOnce;
   const what = `${name}: consistent at once`;
-  return [
-    ...findings,
-    judged({ table, what, published: share, ours, interval, by: "cache", ...remark }, 0.005),
-  ];
+  return [...findings, judged({ ...source, what, published: share, ours, interval }, 0.005)];
 }
 
 /**
@@ -71,7 +67,7 @@ function visible(
   column: string,
   visibility: Visibility,
   published: number,
-  remark: { readonly remark?: string },
+  source: Source,
 ): Comparison[] {
   const gridMs = GRID_MS[column] ?? 1;
   const { trialCount } = visibility;
@@ -81,29 +77,18 @@ function visible(
     low: firstPassage(visibility, gridMs, (1 - CONFIDENCE) / 2, 1 - doubt),
     high: firstPassage(visibility, gridMs, (1 + CONFIDENCE) / 2, 1 + doubt),
   };
-  const estimate: Comparison = judged(
-    {
-      table: "PBS",
-      what: `${name}: t-visibility 99.9%, ms, first of a grid`,
-      published,
-      ours: firstPassage(visibility, gridMs, 0.5, 1),
-      interval,
-      by: "cache",
-      ...remark,
-    },
-    gridMs,
-  );
+  const what = `${name}: t-visibility 99.9%, ms`;
+  const ours = firstPassage(visibility, gridMs, 0.5, 1);
   const exact = visibility.longestMs[Math.floor(SHARE * trialCount)] ?? 0;
   const sorted = paddedRising(visibility);
   return [
-    estimate,
+    judged({ ...source, what: `${what}, first of a grid`, published, ours, interval }, gridMs),
     {
-      table: "PBS",
-      what: `${name}: t-visibility 99.9%, ms, true quantile`,
+      ...source,
+      what: `${what}, true quantile`,
       published,
       ours: exact,
       interval: quantileInterval(sorted, QUANTILE),
-      by: "cache",
       verdict: "shown",
       remark: "the published value is the first acceptable point of a grid, not an estimate of this quantile",
     },

@@ -142,8 +142,6 @@ function simulate(system: System, setup: Setup, sample = "100%", seed = 1): Prom
       ...setup.workload,
     },
   });
-  return run(preparePlan(scenario, { seed, system, policy: "quorum", invariants: [] }), {
-    system,
-    invariants: [],
-  });
+  const plan = preparePlan(scenario, { seed, system, policy: "quorum", invariants: [] });
+  return run(plan, { system, invariants: [] });
 }

@@ -43,17 +43,10 @@ async function countFresh(system: System, k: number): Promise<number> {
   const operations: PlanOperation[] = [];
   for (const [index, key] of foreignKeys(system, plan, ROUNDS).entries()) {
     const round = index + 1;
-    for (let write = 1; write <= k; write++) {
-      operations.push({
-        id: `w${round}.${write}`,
-        client: "c",
-        atMs: 0,
-        f: "set",
-        key,
-        input: { value: `${round}.${write}` },
-      });
-    }
-    operations.push({ id: `r${round}`, client: "c", atMs: 0, f: "get", key });
+    const each = { client: "c", atMs: 0, key };
+    for (let write = 1; write <= k; write++)
+      operations.push({ ...each, id: `w${round}.${write}`, f: "set", input: { value: `${round}.${write}` } });
+    operations.push({ ...each, id: `r${round}`, f: "get" });
   }
   const { record } = await run({ ...plan, operations }, { system, invariants: [] });
   return record.history.filter(({ kind, value }) => kind === "get" && value !== null).length;

@@ -1,12 +1,11 @@
 import type { Comparison } from "./comparison.ts";
 import { alignedLines, type Cell } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
+import { groupBy } from "../../engine/kernel/collections.ts";
 
 /** Formats every published number beside the simulated one, table by table, with explanations. */
 export function renderValidation(findings: readonly Comparison[], { style }: Page): string[] {
-  const tables = [...new Set(findings.map(({ table }) => table))];
-  return tables.flatMap((table) => {
-    const rows = findings.filter((finding) => finding.table === table);
+  return [...groupBy(findings, ({ table }) => table)].flatMap(([table, rows]) => {
     const remarks = [...new Set(rows.flatMap(({ remark }) => remark ?? []))];
     const mark = ({ remark }: Comparison): string =>
       remark === undefined ? "" : ` [${remarks.indexOf(remark) + 1}]`;

@@ -96,11 +96,8 @@ function measuresText(measures: readonly string[], { by }: Outperformance): stri
  * the same group.
  */
 function merged(pairs: readonly Outperformance[]): Outperformance[] {
-  const join = (
-    all: readonly Outperformance[],
-    same: "better" | "worse",
-    other: "better" | "worse",
-  ): Outperformance[] => {
+  const join = (all: readonly Outperformance[], same: "better" | "worse"): Outperformance[] => {
+    const other = same === "better" ? "worse" : "better";
     const groups = groupBy(all, (each) => JSON.stringify([each[same], each.conditions, each.loss]));
     return [...groups.values()].map((own) => ({
       ...own[0],
@@ -108,5 +105,5 @@ function merged(pairs: readonly Outperformance[]): Outperformance[] {
       by: own.flatMap(({ by }) => by),
     }));
   };
-  return join(join(pairs, "worse", "better"), "better", "worse");
+  return join(join(pairs, "worse"), "better");
 }
