@@ -129,10 +129,28 @@ describe("a required limit on a metric", () => {
     ["stale-hits < 1.1%", 11 / 1000, false],
     ["recovery < 4.03s", 4030, false],
     ["recovery <= 2.01s", 2010, true],
+    ["bytes < 1KB", 999, true],
+    ["bytes < 1.1 KB", 1100, false],
+    ["cross-zone-bytes <= 2KiB in crash", 2048, true],
+    ["idle-bytes < 1KB/s", 1000, false],
+    ["idle-bytes < 500/s", 499, true],
+    ["price < $5", 4.99, true],
+    ["price < $0.50 in crash", 0.5, false],
+    ["lost-writes = 0 in crash", 0, true],
   ])("is compared with its exact limit, without rounding error: %s", (text, value, isMet) => {
     const bound = parseBound(text);
     if ("problem" in bound) throw new Error(bound.problem);
     expect(meets(bound, value)).toBe(isMet);
+  });
+
+  test.each([
+    ["messages < 1KB", 'messages: expected a plain number, got "1KB"'],
+    ["read-p99 < $5", 'read-p99: expected a number with ms or s, got "$5"'],
+    ["read-p99 < 500us in crash", 'read-p99: expected a number with ms or s, got "500us"'],
+    ["bytes < 1kb", 'bytes: expected a number with B, KB, MB, GB, KiB, MiB or GiB, got "1kb"'],
+    ["price < 5€", 'price: expected a number with $, got "5€"'],
+  ])("is rejected with the units of its measure: %s", (text, problem) => {
+    expect(parseBound(text)).toEqual({ problem });
   });
 
   test("is met by a value at its limit, but not by a worse or missing value", () => {

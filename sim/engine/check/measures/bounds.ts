@@ -1,4 +1,5 @@
-import { unknownName } from "../../text/suggest.ts";
+import { alternatives, unknownName } from "../../text/suggest.ts";
+import { BYTES_PER_UNIT } from "../../world/quantities/byte-quantity.ts";
 import { measureByName, measures } from "./index.ts";
 
 /** A limit on a measure, such as "read-p99 < 20ms", from the `bounds` of a study or the `expect` of a scenario. */
@@ -20,7 +21,7 @@ export interface Ending {
 }
 
 const FORM =
-  /^\s*(?<measure>[a-z][a-z0-9.-]*)\s*(?<operator><=|>=|<|>|=)\s*(?<number>\d+(?:\.\d+)?)\s*(?<unit>ms|s|%|\/s)?(?:\s+(?<word>in|for)\s+(?<within>\S+))?\s*$/;
+  /^\s*(?<measure>[a-z][a-z0-9.-]*)\s*(?<operator><=|>=|<|>|=)\s*(?<prefix>\$?)(?<number>\d+(?:\.\d+)?)\s*(?<unit>[^\s\d.,]+)?(?:\s+(?<word>in|for)\s+(?<within>\S+))?\s*$/;
 
 /**
  * Parses a bound, or returns a description of the error.
@@ -34,17 +35,19 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
       problem: `expected a bound such as "read-p99 < 20ms" or "lost-writes = 0 ${ending?.word ?? "in"} ${ending?.names[0] ?? "crash"}", got "${text}"`,
     };
   }
-  const { measure: name = "", operator, number, unit, word, within = null } = groups;
+  const { measure: name = "", operator, prefix = "", number, unit = "", word, within = null } = groups;
   const measure = measureByName(name);
   const names = measures.map((each) => each.name);
   if (measure === undefined) {
     return { problem: unknownName("measures", name, names) };
   }
-  const wanted = suffixesOf(measure.unit);
-  const isZero = Number(number) === 0;
-  if (unit === undefined ? measure.unit === "ms" && !isZero : !wanted.includes(unit)) {
-    const expected = wanted.length === 0 ? "a plain number" : `a number with ${wanted.join(" or ")}`;
-    return { problem: `${name}: expected ${expected}, got "${number}${unit ?? ""}"` };
+  const factors = new Map(Object.entries(factorsOf(measure.unit)));
+  const isPlain = prefix + unit === "" && (measure.unit !== "ms" || Number(number) === 0);
+  const factor = isPlain ? 1 : factors.get(prefix + unit);
+  if (factor === undefined) {
+    const expected =
+      factors.size === 0 ? "a plain number" : `a number with ${alternatives([...factors.keys()])}`;
+    return { problem: `${name}: expected ${expected}, got "${prefix}${number}${unit}"` };
   }
   if (within !== null && ending !== undefined) {
     const { names: known, what } = ending;
@@ -55,21 +58,24 @@ export function parseBound(text: string, ending?: Ending): Bound | { readonly pr
       return { problem: unknownName(what, within, known) };
     }
   }
-  const exponent = unit === "s" ? 3 : unit === "%" ? -2 : 0;
   return {
     text: text.trim(),
     measure: name,
     operator: operator as Bound["operator"],
-    // Parsing rounds only once, so 99.9% equals 999 / 1000. Computing 99.9 / 100 would give slightly more.
-    limit: Number(`${number}e${exponent}`),
+    // Remove the rounding error of the product, so that 99.9% equals 999 / 1000.
+    limit: Number((Number(number) * factor).toPrecision(15)),
     within,
   };
 }
 
-function suffixesOf(unit: string): string[] {
-  if (unit === "ms") return ["ms", "s"];
-  if (unit === "share") return ["%"];
-  return unit.endsWith("/s") ? ["/s"] : [];
+/** The units in which a limit on a measure can be written, each with its size in the measure's own unit. */
+function factorsOf(unit: string): Readonly<Record<string, number>> {
+  if (unit === "ms") return { ms: 1, s: 1000 };
+  if (unit === "share") return { "%": 0.01 };
+  if (unit === "dollars") return { $: 1 };
+  if (!unit.endsWith("/s")) return unit === "bytes" ? BYTES_PER_UNIT : {};
+  const amounts = Object.entries({ "": 1, ...factorsOf(unit.slice(0, -2)) });
+  return Object.fromEntries(amounts.map(([name, factor]) => [`${name}/s`, factor]));
 }
 
 /**

@@ -6,7 +6,7 @@ import { textQuantity, textRange } from "./quantity.ts";
  * kilobyte has a thousand bytes, a kibibyte (`KiB`) has 1024.
  */
 
-const BYTES_PER_UNIT: Readonly<Record<string, number>> = {
+export const BYTES_PER_UNIT: Readonly<Record<string, number>> = {
   B: 1,
   KB: 1000,
   MB: 1_000_000,
