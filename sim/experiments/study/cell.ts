@@ -29,6 +29,7 @@ import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import { asHistogram } from "../../engine/check/measures/histogram.ts";
 import { isUnexpected, violationsOf } from "../../engine/shrink/failure.ts";
 import { usualNames } from "../../engine/contract/invariant.ts";
+import { promisesOf } from "../../engine/contract/subject-text.ts";
 
 /** A worker's task: run a range of seeds of one scenario under one policy. */
 export interface CellTask {
@@ -45,6 +46,8 @@ export interface CellTask {
 export interface CellResult {
   /** The guarantees that the policy gives in these runs. */
   readonly promises: readonly Promised[];
+  /** The guarantees that the policy gives by default, but not with its parameters in these runs. */
+  readonly forgone?: readonly string[];
   /** The result of each run, in the order of the seeds. */
   readonly runs: readonly SeedResult[];
 }
@@ -113,25 +116,29 @@ export async function runCell(
   registry: Registry,
   onProgress?: (doneCount: number, share: number) => void,
 ): Promise<CellResult> {
-  const promises = promisesIn(task, registry);
+  const guarantees = guaranteesIn(task, registry);
   const runs: SeedResult[] = [];
   for (let seed = task.firstSeed; seed <= task.lastSeed; seed++)
     runs.push(await runSeed(task, registry, seed, (share) => onProgress?.(runs.length, share)));
-  return { promises, runs };
+  return { ...guarantees, runs };
 }
 
 /** @throws RangeError if no system has the policy */
-function promisesIn(
+function guaranteesIn(
   { scenario, policy }: Pick<CellTask, "scenario" | "policy">,
   registry: Registry,
-): Promised[] {
+): Omit<CellResult, "runs"> {
   const { system, guarantees } = findSubject(registry.systems, policy) ?? {};
   if (system === undefined || guarantees === undefined)
     throw new RangeError(`no policy is called "${policy}"`);
   const known = invariantsOf(registry, system);
   const names = scenario.invariants ?? usualNames(known, scenario.monitors);
   const checked = known.filter(({ name }) => names.includes(name));
-  return promisedBy(guarantees, policy, scenario.cluster.replication, checked);
+  const given = promisesOf(guarantees, policy, scenario.cluster.replication);
+  return {
+    promises: promisedBy(guarantees, given, checked),
+    forgone: guarantees.promises.filter((name) => !given.includes(name)),
+  };
 }
 
 async function runSeed(

@@ -1,5 +1,6 @@
 import type { Bound } from "../../engine/check/measures/bounds.ts";
 import { whyUnmeasurable } from "../../engine/check/measures/expectations.ts";
+import { measureByName } from "../../engine/check/measures/index.ts";
 import { sumOf } from "../../engine/kernel/collections.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import { type Estimate, NO_ESTIMATE, seedsToSeparate, withFailures } from "./statistics.ts";
@@ -69,6 +70,8 @@ export interface JudgedBound {
   readonly estimate: Estimate;
   /** For an undecided bound: about how many seeds would decide it, if that can be estimated. */
   readonly seedsNeeded: number | null;
+  /** For a bound that is missed by arithmetic: a sentence that says what can meet it. */
+  readonly remedy?: string | undefined;
 }
 
 export interface Elimination {
@@ -183,7 +186,7 @@ function failureIn(rows: readonly StudyRow[]): Elimination | null {
 }
 
 function eliminationOf(bounds: readonly JudgedBound[]): Elimination | null {
-  const [worst] = bounds.toSorted(byVerdict);
+  const worst = bounds.find(({ remedy }) => remedy !== undefined) ?? bounds.toSorted(byVerdict)[0];
   if (worst === undefined || worst.verdict === "met") return null;
   const { bound, condition, verdict, estimate } = worst;
   const { value, endlessCount } = estimate;
@@ -202,7 +205,8 @@ function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): Judg
     const estimate = dependsOnSpeed(bound, own) ? { ...own, shortRun: NEAR_SATURATION } : own;
     const verdict = verdictOf(bound, estimate);
     const seedsNeeded = verdict === "undecided" ? seedsToDecide(bound, estimate, study.seeds) : null;
-    return { bound: text, measure, condition, verdict, estimate, seedsNeeded };
+    const remedy = verdict === "missed" ? remedyOf(bound, estimate) : undefined;
+    return { bound: text, measure, condition, verdict, estimate, seedsNeeded, ...(remedy && { remedy }) };
   });
   const excess = ({ estimate }: JudgedBound): number => {
     if (estimate.endlessCount !== undefined) return Infinity;
@@ -228,6 +232,14 @@ function judgeBound(study: Study, bound: Bound, rows: readonly StudyRow[]): Judg
       seedsNeeded: null,
     }
   );
+}
+
+/** Says what can meet a bound that is missed by arithmetic, which no number of seeds changes. Undefined for other misses. */
+function remedyOf({ measure, limit }: Bound, { ceiling = Infinity }: Estimate): string | undefined {
+  if (measureByName(measure)?.unit === "failures")
+    return "That follows from the quorums, replicas and zones, so change those.";
+  if (ceiling >= limit) return undefined;
+  return "Overlapping node failures alone exceed this bound, so it takes faster repairs, rarer failures, or a design that tolerates more failed nodes.";
 }
 
 /**

@@ -122,7 +122,7 @@ function toleranceLosses(own: readonly StudyRow[], rivals: readonly StudyRow[]):
 
 /**
  * Lists every guarantee that a candidate lacks, including implied ones: those that another candidate gives, and its own that can
- * end or that it violated. A guarantee that no candidate gives is included if some run violated it.
+ * end, that it violated or that its parameters give up. Any other guarantee is included if some run violated it.
  */
 export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], policy: string): Loss[] {
   const own = rows.filter((row) => row.policy === policy);
@@ -131,9 +131,11 @@ export function risksOf({ rows }: StudyReport, conducts: readonly Conduct[], pol
   const unpromised = rows
     .flatMap((row) => (row.overBudgetCount === undefined ? row.broken : []))
     .filter(({ isPromised }) => !isPromised);
-  const names = new Set(
-    [...rows.flatMap(({ promises }) => promises), ...broken, ...unpromised].map(({ invariant }) => invariant),
-  );
+  const seen = [...rows.flatMap(({ promises }) => promises), ...broken, ...unpromised];
+  const names = new Set([
+    ...seen.map(({ invariant }) => invariant),
+    ...own.flatMap(({ forgone = [] }) => forgone),
+  ]);
   const losses = [...names].flatMap((invariant): Loss[] => {
     const ours = commitments.filter((each) => isAbout(each, invariant));
     const violated = new Set(own.filter((row) => row.broken.some((each) => each.invariant === invariant)));

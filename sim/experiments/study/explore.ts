@@ -160,11 +160,8 @@ function createSeedRunner(study: Study, { pool, onProgress, signal }: ExploreOpt
         { length: groupCount },
         (_, group) => results[group * cells.length + index] as CellResult,
       );
-      return {
-        ...cell,
-        promises: own[0]?.promises ?? cell.promises,
-        runs: [...cell.runs, ...own.flatMap(({ runs }) => runs)],
-      };
+      // All results of a cell have the same guarantees.
+      return { ...cell, ...own[0], runs: [...cell.runs, ...own.flatMap(({ runs }) => runs)] };
     });
   };
 }

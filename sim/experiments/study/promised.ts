@@ -1,5 +1,4 @@
 import type { Invariant } from "../../engine/contract/invariant.ts";
-import { promisesOf } from "../../engine/contract/subject-text.ts";
 import type { SubjectGuarantees } from "../../engine/contract/system.ts";
 
 export interface Promised {
@@ -15,15 +14,13 @@ export interface Promised {
  * The guarantees of a policy among the checked invariants, in the order of the checks. Unconditional invariants are not included,
  * because every policy must keep them.
  *
- * @param replication the number of replicas of each key
+ * @param always the guarantees that the policy gives with its parameters, whatever happens in a run
  */
 export function promisedBy(
   guarantees: SubjectGuarantees,
-  policy: string,
-  replication: number,
+  always: readonly string[],
   checked: readonly Invariant[],
 ): Promised[] {
-  const always = promisesOf(guarantees, policy, replication);
   const conditional = Object.entries(guarantees.promisesUntil ?? {});
   return checked.flatMap(({ name, isUnconditional }): Promised[] => {
     if (isUnconditional === true) return [];

@@ -36,6 +36,8 @@ export interface Estimate {
   readonly isWithinError?: true;
   /** Near saturation: the estimates on a faster and on a slower computer, within the calibration's error. */
   readonly atOtherSpeeds?: readonly Estimate[];
+  /** For a yearly availability: the most that overlapping node failures allow, however well the runs go. */
+  readonly ceiling?: number;
   /** Set if longer runs may give a worse figure. */
   readonly shortRun?: ShortRun;
 }

@@ -20,6 +20,8 @@ export interface StudyRow {
   readonly ranAs: RanAs;
   /** The candidate's guarantees, strongest first. */
   readonly promises: readonly Promised[];
+  /** The guarantees that the policy gives by default, but not with these parameters. Left out if there are none. */
+  readonly forgone?: readonly string[];
   /** The estimate of each measure, in the order of the report's `measures`. */
   readonly estimates: readonly Estimate[];
   /** The difference to the baseline, one for each measure. Zeros for the baseline itself. */
@@ -33,6 +35,8 @@ export interface StudyRow {
   readonly overlap?: Overlap;
   /** How many failures leave every key available. Missing if the system does not declare it. */
   readonly tolerance?: Tolerance;
+  /** Set if the cluster has several zones. Older reports lack this field. */
+  readonly hasZones?: true;
   /** Set if the faults include a partition with the shape `zone-outage`. */
   readonly hasZoneOutage?: true;
   /** Older reports lack this field. */

@@ -1,10 +1,9 @@
 import { mergeEvidence } from "../../engine/contract/run-evidence.ts";
 import { estimate, type Figure, type Measure, quantilesOf } from "../../engine/check/measures/measure.ts";
 import { measureByName } from "../../engine/check/measures/index.ts";
-import { addCurves, NOTHING, type SeedResult } from "./cell.ts";
+import { addCurves, type CellResult, NOTHING, type SeedResult } from "./cell.ts";
 import type { CostDifference } from "./cheapest.ts";
 import { createSampler, type Estimate, type Sampler } from "./statistics.ts";
-import type { Promised } from "./promised.ts";
 import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
 import {
   type StudyCandidate,
@@ -26,6 +25,7 @@ import { sampledChecksOf } from "../../engine/plan/draw/long-run.ts";
 import { perRunOf } from "./per-run.ts";
 import { type RunTail, lastingFailuresOf, shortRunOf } from "./short-run.ts";
 import { overlapShare, YEAR_SECONDS, YEARLY_MEASURES, yearlyAvailability, type YearPart } from "./yearly.ts";
+import { zoneOutageOf, zonesCutOff } from "./zone-outage.ts";
 import { TOLERANCES } from "../../engine/check/measures/tolerance.ts";
 
 export const LATENCY_QUANTILES = [0.01, 0.1, 0.25, 0.5, 0.75, 0.9, 0.95, 0.99, 0.999];
@@ -37,11 +37,9 @@ export function measuresToTake({ measures }: Study): string[] {
 }
 
 /** The runs of one candidate policy under one study condition. All cells of a study use the same consecutive seeds. */
-export interface StudyCell {
+export interface StudyCell extends CellResult {
   readonly condition: StudyCondition;
   readonly candidate: StudyCandidate;
-  readonly promises: readonly Promised[];
-  readonly runs: readonly SeedResult[];
 }
 
 export function tabulate(
@@ -61,12 +59,16 @@ export function tabulate(
   const figures = (cell: StudyCell, index: number): readonly Figure[] => figuresOf.get(cell)?.[index] ?? [];
   const valueOf = (cell: StudyCell, name: string): number | null =>
     estimate(measureByName(name) as Measure, figures(cell, names.indexOf(name)));
+  const toleranceOf = (cell: StudyCell): Tolerance | undefined => {
+    const [readNodes, writeNodes, readZones, writeZones] = TOLERANCES.map((each) => valueOf(cell, each.name));
+    return readNodes === null ? undefined : ({ readNodes, writeNodes, readZones, writeZones } as Tolerance);
+  };
   const estimatesOf = new Map(
     cells.map((cell) => {
       const scenario = cell.condition.scenarios.get(cell.candidate.setting) as Scenario;
       const cpu = valueOf(cell, "cpu-utilisation") === null ? undefined : scenario.cpu;
-      const [own, tolerated] = [figuresOf.get(cell) ?? [], valueOf(cell, "write-node-tolerance")];
-      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, sampler, own, tolerated)];
+      const own = figuresOf.get(cell) ?? [];
+      return [cell, estimatesIn(study, { ...scenario, cpu }, cell, sampler, own, toleranceOf(cell))];
     }),
   );
   const estimateOf = (cell: StudyCell, index: number): Estimate => estimatesOf.get(cell)?.[index] as Estimate;
@@ -82,10 +84,7 @@ export function tabulate(
     const { name, policy, setting } = cell.candidate;
     const scenario = scenarios.get(setting) as Scenario;
     const unsupported = unsupportedIn(cell);
-    const shapes = scenario.faults.flatMap((fault) => ("shape" in fault ? fault.shape : []));
-    const [readNodes, writeNodes, readZones, writeZones] = TOLERANCES.map((each) => valueOf(cell, each.name));
-    const tolerance =
-      readNodes === null ? undefined : ({ readNodes, writeNodes, readZones, writeZones } as Tolerance);
+    const tolerance = toleranceOf(cell);
     const overTime = cell.runs.flatMap((run) => run.timeCounts ?? []);
     const drifts = findDrifts(overTime, study.measures, scenario.workload.rate);
     const visibility = mergeVisibility(cell.runs.flatMap((run) => run.visibility ?? []));
@@ -96,6 +95,7 @@ export function tabulate(
       policy: name,
       ranAs: { policy, setting, under: scenarioName(setting, cell.condition) },
       promises: cell.promises,
+      ...(cell.forgone?.[0] !== undefined && { forgone: cell.forgone }),
       estimates: shown.map((_, index) => estimateOf(cell, index)),
       differences: shown.map((measure, index) => ({
         ...sampler.difference(measure, ours(index), theirs(index)),
@@ -103,7 +103,8 @@ export function tabulate(
       })),
       ...yearlyOf(study, cell, estimatesOf, tolerance),
       ...(tolerance && { tolerance }),
-      ...(shapes.includes("zone-outage") && { hasZoneOutage: true as const }),
+      ...(Object.keys(scenario.cluster.zones ?? {}).length > 1 && { hasZones: true as const }),
+      ...(zonesCutOff(scenario).length > 0 && { hasZoneOutage: true as const }),
       capacity: capacityOf(scenario, policy, valueOf(cell, "cpu-utilisation")),
       broken: tallyBroken(cell.runs),
       evidence: cell.runs.map(({ evidence }) => evidence).reduce(mergeEvidence, undefined),
@@ -147,14 +148,17 @@ function estimatesIn(
   cell: StudyCell,
   sampler: Sampler,
   figures: readonly (readonly Figure[])[],
-  tolerated: number | null,
+  tolerance: Tolerance | undefined,
 ): Estimate[] {
   const { measures, bounds } = study;
-  const dataLoss = dataLossOf(study, scenario.cluster, cell.promises, tolerated ?? 0);
+  const dataLoss = dataLossOf(study, scenario.cluster, cell.promises, tolerance?.writeNodes ?? 0);
   return measures.map((name, index) => {
     const measure = measureByName(name) as Measure;
     const perRun = perRunOf(measure, figures[index] ?? [], { bounds, firstSeed: cell.runs[0]?.seed ?? 1 });
-    const shortRun = (name === "lost-writes" && dataLoss) || shortRunOf(name, scenario, endingsOf(cell));
+    const shortRun =
+      (name === "lost-writes" && dataLoss) ||
+      (tolerance && zoneOutageOf(name, scenario, tolerance)) ||
+      shortRunOf(name, scenario, endingsOf(cell));
     const model = cpuModelOf(measure, scenario, cell.candidate.policy);
     const isRerun =
       (model ?? perRun ?? measure.companion ?? measure.probeDelayMs) === undefined &&

@@ -61,7 +61,7 @@ export function yearlyAvailability(
     ...parts.map(({ availability }) => availability.shortRun),
     ...incidents.map(({ lastingFailures }) => lastingFailures),
   ].find((each) => each !== undefined);
-  return Number.isNaN(mean("value"))
-    ? NO_ESTIMATE
-    : { value: mean("value"), low: mean("low"), high: mean("high"), ...(shortRun && { shortRun }) };
+  const [value, low, high] = [mean("value"), mean("low"), mean("high")];
+  if (Number.isNaN(value)) return NO_ESTIMATE;
+  return { value, low, high, ceiling: 1 - overlap, ...(shortRun && { shortRun }) };
 }

@@ -1,10 +1,18 @@
 /** A study must not meet a bound only because its runs leave out a region, a failure or a full memory. */
 import { describe, expect, test } from "vitest";
-import { knownNames } from "../../../sim/cli/known.ts";
+import { plainPage } from "../../../sim/campaign/report/text/page.ts";
+import { knownNames, registry } from "../../../sim/cli/known.ts";
 import { type Figure, ratio, value } from "../../../sim/engine/check/measures/measure.ts";
 import { renderProblem } from "../../../sim/engine/plan/load/load-problem.ts";
 import { reviewOf } from "../../../sim/experiments/report/study/review.ts";
-import { addCurves, type CellResult, type CellTask, NOTHING } from "../../../sim/experiments/study/cell.ts";
+import { verdictLines } from "../../../sim/experiments/report/study/screen.ts";
+import {
+  addCurves,
+  type CellResult,
+  type CellTask,
+  NOTHING,
+  runCell,
+} from "../../../sim/experiments/study/cell.ts";
 import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 import type { Study } from "../../../sim/experiments/study/study.ts";
@@ -134,6 +142,102 @@ describe("a bound on write availability with 5 MB for values of 1 KB", () => {
   test("says what to change", async () => {
     const { others } = reviewOf(await reportOn(study(50_000, "refuse")));
     expect(others[0]).toMatch(/about 4960 of the 50000 keys fit in memory.*lengthen workload\.warmUp/);
+  });
+});
+
+describe("a bound that is missed by arithmetic", () => {
+  const nextStepOf = (report: StudyReport, isQuick = false): string =>
+    verdictLines(report, { file: "s.yaml", isQuick }, plainPage).join(" ");
+  const study = (bound: string): object => ({
+    scenario: { cluster: { machines: 3 } },
+    nodeFailures: { rate: "1/month", repair: "24h" },
+    bounds: [bound],
+  });
+
+  // With p = 12 / 365, two or three of three nodes are down for 3p² - 2p³ = 0.317% of the year.
+  test.each([
+    ["availability >= 99.9%", /99\.7% \(over a year\)\. Overlapping node failures .* faster repairs/],
+    ["write-node-tolerance >= 2", /: 1\. That follows from the quorums/],
+  ])("%s gets advice on the design, and none to run more seeds", async (bound, advice) => {
+    const report = await reportOn(study(bound), { tolerated: 1 });
+    expect(reviewOf(report).others[0]).toMatch(advice);
+    for (const isQuick of [false, true])
+      expect(nextStepOf(report, isQuick)).toContain("More seeds cannot help");
+  });
+
+  test("a bound just below the 99.683% that overlapping failures allow still needs more seeds", async () => {
+    const report = await reportOn(study("availability >= 99.68%"), { tolerated: 1 });
+    expect(nextStepOf(report)).toContain("undecided. Run more seeds");
+  });
+});
+
+test.each([
+  ["quorum(read=2,write=3)", true],
+  ["quorum(read=2,write=2)", true],
+  ["quorum(read=3,write=3)", false],
+])("%s alone on five replicas is said to risk stale reads: %s", async (policy, isAtRisk) => {
+  const study = studyOf({
+    policies: [policy],
+    scenario: { cluster: { machines: 5, replication: 5 } },
+    bounds: ["messages < 100"],
+  });
+  // Only the guarantees are real. No run shows a stale read.
+  const perform = async (task: CellTask): Promise<CellResult> => ({
+    ...(await runCell({ ...task, lastSeed: 0 }, registry)),
+    runs: [task.firstSeed].map((seed) => ({
+      seed,
+      figures: task.measures.map((name) => (name === "messages" ? ratio(1, 1) : NOTHING)),
+      broken: [],
+      curves: addCurves([]),
+      error: null,
+    })),
+  });
+  const pool = { slotCount: 1, perform, close: async () => undefined };
+  const { headline, reasons } = reviewOf(await explore({ ...study, confirmSeeds: 0 }, { pool }));
+  expect(headline).toContain(`${policy} is the cheapest`);
+  expect(reasons.join(" ").includes("It can lose acknowledged writes, return stale values")).toBe(isAtRisk);
+});
+
+describe("three replicas, of which two are in the zone us", () => {
+  const cluster = { machines: 3, zones: { us: ["n1", "n2"], eu: ["n3"] } };
+  const study = (among: string | undefined, bound: string, more = {}): object => ({
+    scenario: {
+      cluster: { ...cluster, ...more },
+      faults: [{ kind: "partition", shape: "zone-outage", among }],
+    },
+    bounds: [bound],
+  });
+
+  test.each([
+    ["us", "availability >= 99%", {}, "undecided"],
+    ["n2", "write-availability >= 99%", {}, "undecided"],
+    [undefined, "availability >= 99%", {}, "undecided"],
+    ["us", "lost-writes = 0", {}, "undecided"],
+    ["us", "lost-writes = 0", { durability: "journal" }, "met"],
+    ["us", "messages < 2", {}, "met"],
+    ["eu", "availability >= 99%", {}, "met"],
+    ["eu", "lost-writes = 0", {}, "met"],
+    ["us", "availability >= 99%", { zones: { us: ["n1"], eu: ["n2"], asia: ["n3"] } }, "met"],
+  ])("with a zone-outage of %s, %s and %j, the bound is %s", async (among, bound, more, expected) => {
+    expect(verdictOf(await reportOn(study(among, bound, more), { tolerated: 1 }))).toBe(expected);
+  });
+
+  test("are not recommended on the strength of a zone-outage that leaves both up", async () => {
+    const { headline, others } = reviewOf(
+      await reportOn(study("us", "availability >= 99%"), { tolerated: 1 }),
+    );
+    expect(headline).toMatch(/^Undecided/);
+    expect(others[0]).toContain("because it cannot survive an outage of us");
+  });
+
+  test("are recommended with a warning if the study only names the zones", async () => {
+    const { reasons, table } = reviewOf(
+      await reportOn({ scenario: { cluster }, bounds: ["availability >= 99%"] }, { tolerated: 1 }),
+    );
+    expect(reasons).toContainEqual(
+      expect.stringMatching(/outage of one zone can stop it.*write-zone-tolerance/),
+    );
+    expect(table.notes).toContain("Failures tolerated by each: 1 node but 0 zones.");
   });
 });
 

@@ -1,4 +1,4 @@
-import { failureOf } from "../../study/study-row.ts";
+import { failureOf, type StudyRow } from "../../study/study-row.ts";
 import { count, counted } from "../../../campaign/report/text/units.ts";
 import { listed } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -46,6 +46,7 @@ export function answerOf(report: StudyReport, conducts: readonly Conduct[]): Stu
     .filter((each) => isUndecided(each) && (each.cost ?? Infinity) < (chosen.cost ?? 0))
     .map(({ policy }) => policy);
   const reasons = [
+    report.rows.some((row) => row.policy === cheapest && needsEveryZone(row)) ? NO_ZONE_TOLERANCE : "",
     risks(chosen.policy) ||
       (candidates.length > 1 ? "It has every guarantee of the other policies in this study." : ""),
     ...ties.map(tieText),
@@ -79,6 +80,11 @@ function sentencesOf(remarks: readonly (readonly [policy: string, remark: string
       `${own.length === 1 ? "" : "Each of "}${listed(own.map(([policy]) => policy))} ${remark}`,
   );
 }
+
+const NO_ZONE_TOLERANCE =
+  'The outage of one zone can stop it, which the bounds do not rule out. To do so, add "read-zone-tolerance >= 1" and "write-zone-tolerance >= 1".';
+const needsEveryZone = ({ hasZones, tolerance }: StudyRow): boolean =>
+  hasZones === true && (tolerance?.readZones === 0 || tolerance?.writeZones === 0);
 
 const NO_BOUNDS = 'The study has no bounds, so it recommends no policy. Add some, such as "lost-writes = 0".';
 
@@ -187,7 +193,7 @@ function eliminatedText(
   if (unsupported !== undefined) return unsupportedText(unsupported, where);
   if (failure !== undefined) return `is excluded: it ${failure}.`;
   if (bound === null) return `is excluded: it could not finish ${counted(value ?? 0, "run")}${where}.`;
-  const { verdict, estimate, seedsNeeded = null } = bounds.find((each) => each.bound === bound) ?? {};
+  const { verdict, estimate, remedy, seedsNeeded = null } = bounds.find((each) => each.bound === bound) ?? {};
   if (verdict === "no-evidence")
     return `has no evidence for "${bound}": its runs gave nothing to measure${where}.`;
   const name = bound.split(/\s|[<>=]/)[0] ?? "";
@@ -195,6 +201,7 @@ function eliminatedText(
     return `is undecided on "${bound}"${where}, because ${estimate.shortRun.reason}.`;
   if (estimate?.shortRun?.isAboveZero === true && !estimate.value)
     return `misses "${bound}"${where}, because ${estimate.shortRun.reason}.`;
+  if (remedy !== undefined) return `misses "${bound}": ${measured(name, value)}${where}. ${remedy}`;
   if (estimate?.perRun !== undefined) {
     const { runCount, worst, failedCounts } = estimate.perRun;
     const worstText =

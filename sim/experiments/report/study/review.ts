@@ -99,7 +99,7 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
 /** Says how many failed nodes and zones a policy survives, as in "1 node" or "reads 2 nodes, writes 0 nodes". */
 function toleranceText(rows: StudyReport["rows"], policy: string): string {
   const all = rows.flatMap((row) => (row.policy === policy && row.tolerance) || []);
-  const hasZones = rows.some(({ hasZoneOutage, regions }) => (hasZoneOutage ?? regions) !== undefined);
+  const hasZones = rows.some((row) => (row.hasZones ?? row.hasZoneOutage ?? row.regions) !== undefined);
   const [reads, writes] = (["read", "write"] as const).map((kind) => {
     const [nodes = 0, zones = 0] = (["Nodes", "Zones"] as const).map((unit) =>
       Math.min(...all.map((each) => each[`${kind}${unit}`])),

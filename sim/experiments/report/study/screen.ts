@@ -4,6 +4,7 @@ import type { Page } from "../../../campaign/report/text/page.ts";
 import { fitted, SCREEN, section } from "../../../campaign/report/text/screen.ts";
 import { visible } from "../../../campaign/report/text/visible.ts";
 import { hanging, paragraph, wrap } from "../../../campaign/report/text/wrap.ts";
+import type { JudgedBound } from "../../study/cheapest.ts";
 import type { StudyReport } from "../../study/explore.ts";
 import { SEEDS_ENOUGH, SEEDS_MAX } from "../../study/statistics.ts";
 import { failureText, isUndecided } from "./answer.ts";
@@ -62,6 +63,11 @@ export function verdictLines(report: StudyReport, invocation: Invocation, { styl
   ];
 }
 
+/** Whether no number of seeds can meet a bound. Near saturation they still can, by making the three speeds agree. */
+function isBeyondSeeds({ verdict, remedy, estimate: { shortRun, atOtherSpeeds } }: JudgedBound): boolean {
+  return remedy !== undefined || (verdict !== "met" && shortRun !== undefined && atOtherSpeeds === undefined);
+}
+
 function nextStep(
   report: StudyReport,
   { file, isQuick, hasReports }: Invocation,
@@ -81,6 +87,8 @@ function nextStep(
   const failed = rows.find((row) => row.failed.count > 0 || row.broken.some(({ isPromised }) => isPromised));
   const run = failed && brokenRunOf(failed);
   if (run) return [`${verdict}. Replay a failing run:`, replayOf(file, run)];
+  if (open.length > 0 && open.every(({ bounds = [] }) => bounds.some(isBeyondSeeds)))
+    return [`${verdict}. More seeds cannot help: change the design or the study, and run:`, explore()];
   if (isQuick === true) return [`${verdict}. Run the whole study:`, explore()];
   // A percentile with too few samples has no estimate of the seeds that it needs, so try four times as many.
   const needed = open
