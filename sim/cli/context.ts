@@ -1,6 +1,7 @@
 import { Writable } from "node:stream";
 import type { CommandContext } from "@stricli/core";
 import type { Page } from "../campaign/report/text/page.ts";
+import { SCREEN } from "../campaign/report/text/screen.ts";
 import { createStyle } from "../campaign/report/text/style.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { FullDiskError, watchForFullDisk } from "../engine/files/full-disk.ts";
@@ -34,7 +35,10 @@ export function pageFor(stream: Stream, env: NodeJS.ProcessEnv): Page {
 /** The output settings of a command that answers on one screen unless `--full` is given. */
 export function screenFor({ stdout, env }: CliProcess, { full }: { readonly full: boolean }): Page {
   const page = pageFor(stdout, env);
-  return full ? page : { ...page, isBrief: true };
+  // Without a terminal, COLUMNS sets the width even beyond that of the screen.
+  const isChosen = !(stdout.columns > 0) && Number(env["COLUMNS"]) > 0;
+  const width = isChosen ? page.width : Math.min(page.width, SCREEN.width);
+  return full ? page : { ...page, width, isBrief: true };
 }
 
 /** Whether to use colours. FORCE_COLOR and NO_COLOR override terminal detection (https://force-color.org, https://no-color.org). */

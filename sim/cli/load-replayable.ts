@@ -50,11 +50,11 @@ export async function drawFromFile(
   flags: SeedFlags,
   process: CliContext["process"],
 ): Promise<Replayable> {
-  const { policy, seed, under } = flags;
+  const { seed, under } = flags;
   const cwd = process.cwd();
   const trials = trialScenarioCalled(word, cwd);
-  if (trials !== undefined && policy !== undefined && seed !== undefined)
-    return drawPair(trials, subjectPath(policy, cwd), seed);
+  if (trials !== undefined && flags.policy !== undefined && seed !== undefined)
+    return drawPair(trials, subjectPath(flags.policy, cwd), seed);
   const file =
     trials !== undefined
       ? word
@@ -66,6 +66,7 @@ export async function drawFromFile(
       `${file} is a plan, which has its own policy and seed: leave out --policy and --seed`,
     );
   }
+  const policy = flags.policy ?? onlyPolicyOf(file);
   if (policy === undefined || seed === undefined) {
     const missing = policy === undefined ? "--policy NAME" : "--seed NUMBER";
     throw new UsageError(`a scenario is run with one policy and one seed: add ${missing}`);
@@ -78,6 +79,11 @@ export async function drawFromFile(
     source: sourceOf(registry, job, seed),
     origin: originOf({ ...job, ...overridesOf(flags) }),
   };
+}
+
+function onlyPolicyOf(file: string): string | undefined {
+  const read = readScenarioFile(file, knownNames);
+  return read.ok && read.value.policies?.length === 1 ? read.value.policies[0] : undefined;
 }
 
 /** Loads a scenario file as a job for one policy or system. */

@@ -64,6 +64,14 @@ export function scenarioCalled(name: string, cwd: string): string | undefined {
   return namedFiles(cwd).find((file) => nameOf(file) === name);
 }
 
+/** The name of a built-in scenario that lies outside the current folder, since its path is long. Any other file keeps its path. */
+export function scenarioWordOf(file: string, cwd: string): string {
+  const name = nameOf(file);
+  const isNamed =
+    !file.startsWith(OWN) && !existsSync(resolve(cwd, name)) && scenarioCalled(name, cwd) === file;
+  return isNamed ? name : file;
+}
+
 /**
  * Returns the argument if it names a built-in trial scenario (a targeted test of requests). A user's scenario file with the same
  * name takes precedence.

@@ -10,7 +10,7 @@ test.runIf(isFull)("campaign output fits a terminal of 60 columns", async () => 
     ["run", "ttl-expiry", "--policy", "naive", "--policy", "abd", "--seeds", "1..5"],
     options,
   );
-  const lines = linesOf(stdout).filter((line) => !/^ {2}npx |seeds, first|^OK:/.test(line));
+  const lines = linesOf(stdout).filter((line) => !/^ {2}npx |seeds \(first|^OK:/.test(line));
   expect(lines.length).toBeGreaterThan(10);
   for (const line of lines) expect(line.length).toBeLessThanOrEqual(60);
 });
@@ -68,7 +68,7 @@ test("a replay lists the plan's hand-set choices that were never applied", async
   };
   const edited = { ...JSON.parse(plan), choices };
   writeFileSync(join(cwd, "my.plan.json"), JSON.stringify(edited));
-  const { code, stdout } = await cli(["replay", "my.plan.json", "--log", "none"], { cwd });
+  const { code, stdout } = await cli(["replay", "my.plan.json", "--full"], { cwd });
   expect(code).toBe(0);
   expect(stdout).toMatch(/^choices +3 set in the plan$/m);
   expect(stdout).toMatch(/^2 of 3 hand-set choices applied; not applied:\n {2}"net\/n1>n2\/dealy c1#1 0"$/m);

@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "nod
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
-import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
+import { cli, emptyFolder, root, verdictOf } from "../support/cli.ts";
 import { isFull, sampled } from "../support/depth.ts";
 
 /** The plain policy under a name of its own, as it is or promising what it cannot keep. */
@@ -44,7 +44,7 @@ test("--corpus saves failing plans, fails later campaigns on them, and removes t
   // Seed 2 breaks nothing; what is kept does, and every report says so.
   const quiet = await night(cwd, "2", "--output", "junit=junit.xml", "--output", "json=quiet.json");
   expect(quiet.code).toBe(1);
-  expect(linesOf(quiet.stdout).at(-1)).toMatch(/^FAILED: \d+ kept plans? failed; 1 run/);
+  expect(verdictOf(quiet.stdout)).toMatch(/^FAILED: \d+ kept plans? failed; 1 run/);
   const document = JSON.parse(readFileSync(join(cwd, "quiet.json"), "utf8"));
   expect(document.findings).toEqual([]);
   expect(document.keptPlans.map(({ file }: { file: string }) => file)).toEqual(

@@ -1,7 +1,7 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { cli, emptyFolder, linesOf } from "../support/cli.ts";
+import { cli, emptyFolder, linesOf, verdictOf } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 
 const SCENARIO = `name: stormy
@@ -31,9 +31,9 @@ describe("cache-sim run without a scenario argument", () => {
     const lines = stdout.trimEnd().split("\n");
     expect(lines.length).toBeLessThanOrEqual(45);
     expect(lines[0]).toBe("seeds 1..6");
-    expect(stdout).toMatch(/\nOne counterexample .*--open[^]*\n {2}operation +machine +ms +what +result\n/);
+    expect(stdout).toMatch(/\nFor example, in seed \d[^]*--open[^]*\n {2}npx cache-sim replay /);
     expect(stdout).toMatch(/^stormy +abd +6 .* clean$/m);
-    expect(lines.at(-1)).toMatch(/^OK: no unexpected violation; 24 runs/);
+    expect(verdictOf(stdout)).toMatch(/^OK: no unexpected violation; 24 runs/);
     // What was expected leaves no files.
     expect(readdirSync(cwd).sort()).toEqual(["scenarios", "xdg-open"]);
 
@@ -57,7 +57,7 @@ describe("cache-sim run without a scenario argument", () => {
     expect(code).toBe(0);
     expect(stdout).toMatch(/^stormy +naive +3 .* expected/m);
     expect(stdout).toMatch(/^stormy +abd +3 .* clean$/m);
-    expect(stdout).toMatch(/^\d plans? in reports\/ to edit and replay$/m);
+    expect(stdout).toMatch(/^\d plans? in reports\/ to edit and replay /m);
     expect(readdirSync(join(cwd, "reports")).every((name) => name.endsWith(".plan.json"))).toBe(true);
   });
 
@@ -67,7 +67,7 @@ describe("cache-sim run without a scenario argument", () => {
     expect(code).toBe(1);
     expect(stdout).toMatch(/^seeds 1\.\.3\n\n\d UNEXPECTED problems\n/);
     expect(stdout).toMatch(/\n {2}npx cache-sim shrink \S+ --policy naive --seed \d --invariant \S+\n/);
-    expect(linesOf(stdout).at(-1)).toMatch(/^FAILED: \d unexpected problems/);
+    expect(verdictOf(stdout)).toMatch(/^FAILED: \d unexpected problems/);
     expect(readdirSync(join(cwd, "reports"))).not.toHaveLength(0);
   });
 });

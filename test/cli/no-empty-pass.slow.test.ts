@@ -2,7 +2,7 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import type { CampaignDocument } from "../../sim/campaign/search/document/document.ts";
-import { cli, emptyFolder, execute, linesOf, root } from "../support/cli.ts";
+import { cli, emptyFolder, execute, linesOf, root, verdictOf } from "../support/cli.ts";
 
 const SERVER = `import { createServer } from "node:http";
 import { connect } from "node:net";
@@ -121,7 +121,7 @@ test("run exits with 2 if the installation has no scenarios", async () => {
 test("a time budget of 1 ms still allows at least one run", async () => {
   const { code, stdout } = await cli(["run", "calm", "--seeds", "1..1000", "--time-budget", "1ms"]);
   expect(code).toBe(0);
-  expect(linesOf(stdout).at(-1)).toMatch(
+  expect(verdictOf(stdout)).toMatch(
     /^PARTIAL, the time budget ran out; OK: no unexpected violation; [1-9]\d* runs?,/,
   );
 });

@@ -44,7 +44,7 @@ describe("a system that is not deterministic", () => {
     expect(stderr).toBe("");
     expect(code).toBe(1);
     expect(stdout).toMatch(/FAILED +nondeterminism failed in 1 seed/);
-    expect(stdout).toMatch(/^calm, abd: not deterministic +1 of 1 seeds, first 1$/m);
+    expect(stdout).toMatch(/^calm, abd: not deterministic in 1 of 1 seeds \(first: seed 1\)$/m);
     for (const line of FIRST_DIFFERENCE) expect(stdout).toMatch(line);
     const command = /npx cache-sim (replay .*--twice)$/m.exec(stdout)?.[1] ?? "";
     const replayed = await leakyCli([...command.split(" "), "--log", "none"], cwd);
@@ -58,7 +58,7 @@ describe("a system that is not deterministic", () => {
 
 describe("a system that is deterministic", () => {
   test("is reported as identical by replay --twice, with its trace hash", async () => {
-    const args = ["replay", "calm", "--policy", "abd", "--seed", "1", "--log", "none", "--twice"];
+    const args = ["replay", "calm", "--policy", "abd", "--seed", "1", "--full", "--twice"];
     const { code, stdout } = await cli(args, { cwd: emptyFolder() });
     expect(code).toBe(0);
     const hash = /^trace hash +([0-9a-f]{64})$/m.exec(stdout)?.[1];

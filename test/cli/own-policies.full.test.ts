@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { expect, test } from "vitest";
 import { soundPolicies } from "../../sim/cli/known.ts";
-import { cli, emptyFolder, linesOf, root } from "../support/cli.ts";
+import { cli, emptyFolder, verdictOf, root } from "../support/cli.ts";
 
 const entry = pathToFileURL(join(root, "dist/bundle/index.js")).href;
 const scenarios = ["crash-restart", "calm", "owners-replaced", "rolling-restart", "whole-interface"];
@@ -22,7 +22,7 @@ test.each(soundPolicies)(
     const result = await cli(["run", ...scenarios, "--policy", "./own.mjs", "--seeds", `1..${SEEDS}`], {
       cwd,
     });
-    expect(linesOf(result.stdout).at(-1)).toMatch(
+    expect(verdictOf(result.stdout)).toMatch(
       new RegExp(`^OK: no unexpected violation; ${scenarios.length * SEEDS} runs`),
     );
   },

@@ -13,7 +13,8 @@ function traceHash(text: string): string | undefined {
 
 describe("a replay", () => {
   test("prints the same trace hash, counterexample and event log in two processes", async () => {
-    const [first, second] = await Promise.all([spawnCli(["replay", ...seeded]), cli(["replay", ...seeded])]);
+    const args = ["replay", ...seeded, "--full"];
+    const [first, second] = await Promise.all([spawnCli(args), cli(args)]);
     expect(first.stderr).toBe("");
     expect(first.code).toBe(0);
     expect(second.stdout).toBe(first.stdout);
@@ -33,8 +34,8 @@ describe("a replay", () => {
     const firstOperation = lines.findIndex((line) => line.includes('"c1#1"'));
     writeFileSync(join(cwd, "edited.plan.json"), lines.toSpliced(firstOperation, 1).join("\n"));
     const [fromSeed, fromPlan, fromEdited] = await Promise.all([
-      cli(["replay", ...seeded, "--log", "none"]),
-      cli(["replay", "my.plan.json", "--log", "none"], { cwd }),
+      cli(["replay", ...seeded, "--full"]),
+      cli(["replay", "my.plan.json", "--full"], { cwd }),
       cli(["replay", "edited.plan.json", "--log", "none"], { cwd }),
     ]);
     expect(fromPlan.stdout).toBe(fromSeed.stdout);

@@ -2,7 +2,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { describe, expect, test } from "vitest";
-import { cli, emptyFolder, linesOf, root, scenarioFolder } from "../support/cli.ts";
+import { cli, emptyFolder, linesOf, root, scenarioFolder, verdictOf } from "../support/cli.ts";
 import { isFull, sampled } from "../support/depth.ts";
 
 describe("a campaign", () => {
@@ -15,18 +15,14 @@ describe("a campaign", () => {
     expect(lines.slice(0, 2)).toEqual(["seeds 1..4", "1 regression replayed: all as expected"]);
     const tableAt = lines.findIndex((line) => line.startsWith("scenario "));
     const [header = "", naive = "", ...rest] = lines.slice(tableAt);
-    expect(lines[tableAt - 1]).toMatch(/^ {2}npx cache-sim replay /);
+    expect(lines.at(-1)).toMatch(/^ {2}npx cache-sim replay /);
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
-    expect(header).toMatch(/scenario +policy +seeds +virtual +operations +events\/s +verdict +violations/);
-    expect(naive).toMatch(/^partition-heal +naive +4 +1 m 12 s +500 +[\d,]+ +expected +\S+ in \d+/);
+    expect(header).toMatch(/scenario +policy +seeds +operations +verdict +violations/);
+    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +no guarantee was violated/);
     const clean = rest.flatMap((line) => /^partition-heal +(\S+) .* clean$/.exec(line)?.[1] ?? []);
     expect(clean).toEqual(["abd", "paxos", "multi-paxos"]);
-    expect(stdout).toMatch(
-      /^Evidence: [\d,]+ checks of \d+ guarantees, 0 waived; [\d,]+ reads returned a value/m,
-    );
-    expect(linesOf(stdout).at(-1)).toMatch(
-      /^OK: no unexpected violation; 16 runs, 5 m \d+ s of virtual time in/,
-    );
+    expect(stdout).toMatch(/^Evidence: [\d,]+ checks of \d+ guarantees; [\d,]+ reads returned a value/m);
+    expect(verdictOf(stdout)).toMatch(/^OK: no unexpected violation; 16 runs, 5 m \d+ s of virtual time in/);
 
     const command = /npx cache-sim (replay \S+ --policy naive --seed \d+)/.exec(stdout)?.[1] ?? "";
     const replayed = await cli(command.split(" "), { cwd });

@@ -14,7 +14,9 @@ const FAILURE = [join(root, "scenarios/isolated-writer.yaml"), "--policy", "naiv
 describe("cache-sim shrink", () => {
   test("writes a small plan that a replay shows to fail, and that shrinks no further", async () => {
     const cwd = emptyFolder();
-    const { code, stdout } = await cli(["shrink", ...FAILURE, "--invariant", "operations-end"], { cwd });
+    const { code, stdout } = await cli(["shrink", ...FAILURE, "--invariant", "operations-end", "--full"], {
+      cwd,
+    });
     expect(code).toBe(0);
     expect(stdout).toMatch(/^Failure preserved: operations-end under naive: /m);
     expect(stdout).toMatch(/^minimal: /m);
@@ -66,7 +68,7 @@ describe("cache-sim shrink", () => {
     const cwd = emptyFolder();
     const words = ["shrink", ...FAILURE, "--out", "small.plan.json", "--html", "small.html"];
     const { code, stdout } = await cli(words, { cwd });
-    expect({ code, last: linesOf(stdout).at(-1) }).toEqual({
+    expect({ code, last: linesOf(stdout).at(-3) }).toEqual({
       code: 0,
       last: "HTML report written to small.html",
     });
@@ -107,7 +109,8 @@ describe("cache-sim shrink", () => {
     const { code, stdout } = await cli(words, { cwd, env });
     expect(code).toBe(130);
     expect(stdout).toContain("NOT MINIMAL: interrupted; this is the best so far");
-    const [, before = "", after = ""] = /^operations +(\d+) +(\d+)$/m.exec(stdout) ?? [];
+    const [, before = "", after = ""] =
+      /^Shrunk from (\d+) operations.* to (\d+) operation/m.exec(stdout) ?? [];
     expect(Number(after)).toBeLessThan(Number(before));
     expect(readdirSync(cwd).sort()).toEqual(["best.plan.json", "interrupts.mjs"]);
     const replayed = await cli(["replay", "best.plan.json", "--strict", "--log", "none"], { cwd });
@@ -155,7 +158,7 @@ describe("cache-sim shrink", () => {
     const args = ["shrink", ...FAILURE, "--candidates", "3", "--out", "file/small.plan.json"];
     const { code, stdout, stderr } = await cli(args, { cwd });
     expect(code).toBe(2);
-    expect(stdout).toMatch(/NOT MINIMAL: the budget of candidates is used up/);
+    expect(stdout).toMatch(/NOT MINIMAL: the limit on plans to try was reached/);
     expect(linesOf(stderr)).toEqual([expect.stringMatching(/^cannot write file\/small\.plan\.json: /)]);
   });
 });

@@ -83,7 +83,7 @@ test.runIf(isFull)(
     ])
       expect(stdout).toContain(finding);
     // A login beside a logout loses a session too, so its pair has the cause of the two logins.
-    expect(stdout).toMatch(/2 of 10 seeds, first \d+\n {2}Two POST \/login both got 200/);
+    expect(stdout).toMatch(/2 of 10 seeds \(first: seed \d+\)\n {2}Two POST \/login both got 200/);
     const fixed = await search("fixed");
     expect([fixed.code, /Warning|Never succeeded/.test(fixed.stdout)]).toEqual([0, false]);
   },

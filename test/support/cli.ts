@@ -51,7 +51,8 @@ function envOf(options: CliOptions): NodeJS.ProcessEnv {
   const env = { ...process.env, ...options.env };
   // Vitest sets variables for colour and terminal width, which the command must not inherit.
   if (options.env?.["FORCE_COLOR"] === undefined) delete env["FORCE_COLOR"];
-  if (options.env?.["COLUMNS"] === undefined) delete env["COLUMNS"];
+  // Use one width with and without `--full`, so that a test's sentences wrap in the same places. An empty COLUMNS gives the default.
+  env["COLUMNS"] = options.env?.["COLUMNS"] ?? "120";
   return env;
 }
 
@@ -96,6 +97,11 @@ export function scenarioFolder(): string {
     filter: (path) => !/regressions|bugs/.test(path),
   });
   return folder;
+}
+
+/** The last line of a command's output before the next command that it suggests. */
+export function verdictOf(stdout: string): string | undefined {
+  return linesOf(stdout.replace(/^To .*:\n {2}npx cache-sim .*\n$(?![^])/m, "")).at(-1);
 }
 
 export function linesOf(text: string): string[] {

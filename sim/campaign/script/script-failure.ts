@@ -112,6 +112,7 @@ async function writeReport<Api>(
       whyExpected: runner.excusesOf(outcome),
       writer: { code: packageVersion(), node: process.version },
     },
+    await runner.setup.testSource?.(),
   );
   const path = resolve(folder, `seed-${seed}-${replayed.traceHash.slice(0, 12)}.html`);
   writeFileWholeSync(path, page);

@@ -1,4 +1,5 @@
 /** The interfaces that connect the script runner to a system under test. */
+import type { TestSource } from "../report/html/script-section.ts";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -26,6 +27,8 @@ export interface RunRequest {
 
 /** A system that is ready for the runs of one script. `Api` has the members that it adds to `sim`. */
 export interface ScriptSetup<Api = unknown> {
+  /** Finds the test of the script, for the report of a failure. */
+  readonly testSource?: () => Promise<TestSource | undefined>;
   readonly options: ScriptOptions;
   readonly registry: Registry;
   readonly scenario: Scenario;

@@ -1,17 +1,13 @@
 /** Decides what a project's CI jobs test. It loads everything as the jobs will, so that no generated job fails to start. */
 import { basename, dirname, resolve } from "node:path";
-import { readScenario, readTextFile } from "../../engine/plan/load/load-file.ts";
-import { scenarioFile } from "../../engine/plan/load/load-scenario.ts";
-import { withoutOwn } from "../../engine/plan/load/load-names.ts";
 import { GUIDED } from "../../engine/plan/strategy.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
 import { isOfTests } from "../../services/record/existing-file.ts";
 import type { FileJob } from "../commands/campaign-jobs.ts";
 import { type JobFlags, usualSets } from "../commands/prepare-campaign.ts";
-import { knownNames, soundPolicies } from "../known.ts";
-import { problemLines, UsageError } from "../usage-error.ts";
-import { ownScenarioFiles } from "../scenario-files.ts";
-import { isStudy } from "../study-files.ts";
+import { soundPolicies } from "../known.ts";
+import { UsageError } from "../usage-error.ts";
+import { type OwnScenario, ownScenarios } from "../own-scenarios.ts";
 import { systemSubjects } from "../user-subjects.ts";
 
 /** The system or policy, and the scenarios, that one CI job tests. */
@@ -47,13 +43,6 @@ interface Selection {
   readonly name: string;
   readonly flags: JobFlags;
   readonly words: readonly string[];
-}
-
-interface OwnScenario {
-  readonly file: string;
-  /** Whether the file is in the project's `scenarios/` folder, whose scenarios run by default instead of the built-in ones. */
-  readonly isUsual: boolean;
-  readonly namesPolicies: boolean;
 }
 
 /** The seeds for built-in scenarios: only one or two for each of four shards, because `cache-sim hunt` does the thorough search. */
@@ -172,35 +161,6 @@ export async function targetsOf(
     remarks.push(`left out: ${scenario.file}, which no selected system or policy can run: ${lines[0]}`);
   }
   return { targets, needsAllRegressions, remarks };
-}
-
-/** @throws UsageError if a file in `scenarios/` is not a valid scenario, because `run` would reject it too */
-function ownScenarios(yamls: readonly string[], cwd: string, remarks: string[]): OwnScenario[] {
-  const usual = ownScenarioFiles(cwd).map((file) => `./${file.replaceAll("\\", "/")}`);
-  const fileByName = new Map<string, string>();
-  return [...new Set([...usual, ...yamls.filter(hasStory)])].flatMap((file) => {
-    const isUsual = usual.includes(file);
-    const loaded = readScenario(file, withoutOwn(knownNames));
-    if (!loaded.ok) {
-      if (isUsual) throw new UsageError(problemLines(loaded));
-      if (!isStudy(file)) remarks.push(`left out: ${problemLines(loaded)[0]}`);
-      return [];
-    }
-    const { name, policies } = loaded.value;
-    const other = fileByName.get(name);
-    if (other !== undefined && !isUsual) {
-      remarks.push(`left out: ${file}, which has the same name as ${other}`);
-      return [];
-    }
-    fileByName.set(name, file);
-    return [{ file, isUsual, namesPolicies: policies !== undefined }];
-  });
-}
-
-/** Every scenario has a `story` field. Apart from studies, other YAML files rarely have one. */
-function hasStory(file: string): boolean {
-  const text = readTextFile(file, scenarioFile);
-  return text.ok && /\bstory["']?\s*:/.test(text.value);
 }
 
 function flagWords({ system, variant = [], policy = [], tag = [] }: JobFlags): string[] {

@@ -1,3 +1,4 @@
+import type { Plan } from "../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
 import { judgeRun, MISMATCH, savedFailureOf } from "../../engine/shrink/failure.ts";
@@ -7,8 +8,9 @@ import { visible } from "../../campaign/report/text/visible.ts";
 import type { CallReporter } from "../../campaign/report/calls/call-reporter.ts";
 import { reporterFor } from "../../engine/trace/recording.ts";
 import { knownSecrets } from "../../engine/text/secrets.ts";
-import { replayLine } from "../../campaign/report/text/command-line.ts";
+import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText, renderReruns, renderSteps } from "../../campaign/report/run/explain-report.ts";
+import { nextLines } from "../../campaign/report/text/screen.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
 import type { FailureExplanation, FailureSteps } from "../../campaign/explain/explain.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
@@ -42,10 +44,13 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
       ? steps
       : { ...steps, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
   let printed: FailureSteps | undefined;
+  let printedCount = 0;
   function printSteps(steps: FailureSteps): void {
     printed = withoutSecrets(steps);
     const why = steps.kind === undefined ? reasonOf(registry, plan, false)(steps.violation) : null;
-    printLines(stdout, renderSteps(printed, why, describe, page, { reporter, isFull: flags.full }));
+    const lines = renderSteps(printed, why, describe, page, reporter);
+    printedCount = lines.length;
+    printLines(stdout, lines);
   }
   const work = beginWork(context, "at once");
   let explanation: FailureExplanation | null;
@@ -90,12 +95,24 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   if (flags.json) {
     const callStory = shown.callStory && reporter?.describeCalls(shown.callStory);
     stdout.write(`${JSON.stringify({ ...shown, callStory }, infinityAsText, 2)}\n`);
-  } else printLines(stdout, renderReruns(shown, printed ?? shown, describe, page, flags.full));
+  } else printLines(stdout, renderReruns(shown, printed ?? shown, describe, page, printedCount));
+  if (!flags.json && !flags.full)
+    printLines(stdout, ["", ...nextLines(...nextStep(word, flags, plan), page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };
   const problems = await writeExplainedPage(flags.html, explanation, options);
   printLines(stderr, problems);
   return problems.length === 0 ? EXIT.ok : EXIT.usage;
+}
+
+/** `verify` needs a saved plan that records its failure, so any other plan is shrunk first. */
+function nextStep(word: string, flags: ExplainFlags, plan: Plan): [text: string, command: string] {
+  return savedFailureOf(plan) === undefined
+    ? [
+        "A smaller run has a shorter explanation. To shrink this one:",
+        replayLine(word, flags).replace(" replay ", " shrink "),
+      ]
+    : ["After you have changed the code, check your fix:", commandLine(["npx", "cache-sim", "verify", word])];
 }
 
 /** Writes Infinity as a string, because `JSON.stringify` would turn it into null. */

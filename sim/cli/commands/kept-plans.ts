@@ -100,7 +100,8 @@ export async function regressionsFor(
   const isSelective = tag.length > 0 || (words.length > 0 && !words.includes("*"));
   const scenarios = new Set(jobs.map(({ scenario }) => scenario.name));
   // The built-in regression plans all test the cache, so skip them if only user files are being tested.
-  const folders = files.has(null) ? regressionFolders(cwd) : [regressionFolder()];
+  const hasShipped = isSelective || jobs.some(({ scenario }) => scenario.isShipped === true);
+  const folders = files.has(null) && hasShipped ? regressionFolders(cwd) : [regressionFolder()];
   const shipped = fileURLToPath(packageFile("scenarios/regressions/"));
   // Filter built-in plans before validating them. Validation takes ten times as long as parsing, and they are known to be valid.
   const paths = regressionFiles(folders).filter(

@@ -31,7 +31,7 @@ async function merge(context: CliContext, flags: MergeFlags, ...files: string[])
   const page = screenFor(context.process, flags);
   printLines(stdout, renderKeptPlans(document.keptPlans, page));
   const details = await detailsOf(document);
-  printLines(stdout, renderCampaign({ document, comparison, isFull: flags.full }, page, details));
+  printLines(stdout, renderCampaign({ document, comparison }, page, details));
   const missing = missingText(document);
   const problems = { ...comparison, keptPlans: document.keptPlans, missing };
   printLines(stdout, ["", campaignSummary(document, problems, page, details)]);

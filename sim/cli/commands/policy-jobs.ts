@@ -9,13 +9,13 @@ import { listCases } from "../../engine/plan/draw/simple-cases.ts";
 
 /**
  * @param named the scenarios and files that the user has named, which are never skipped
- * @returns the jobs to run, and a line for each policy and reason that lists the skipped scenarios
+ * @returns the jobs to run, a line for each policy and reason that lists the skipped scenarios, and a line for each policy that counts them
  */
 export function selectPolicyJobs(
   { systems }: Registry,
   all: readonly FileJob[],
   named: readonly string[],
-): { jobs: FileJob[]; skipped: string[] } {
+): { jobs: FileJob[]; skipped: string[]; skippedCounts: string[] } {
   const left: { policy: string; reason: string; name: string }[] = [];
   const jobs = all.flatMap((job) => {
     if (!isOfPolicyFile(job)) return job;
@@ -34,6 +34,15 @@ export function selectPolicyJobs(
     const names = group.map(({ name }) => name).join(", ");
     return visible(`${policy} skips ${counted(group.length, "scenario")}, since ${reason}: ${names}`);
   });
+  const skippedCounts = [...groupBy(left, ({ policy }) => policy)].map(([policy, { length }]) =>
+    visible(
+      `${policy} skips ${counted(length, "built-in scenario")} that it cannot run; --full says which and why.`,
+    ),
+  );
   const isListed = ({ caseCount }: FileJob): boolean => caseCount !== undefined;
-  return { jobs: [...jobs.filter(isListed), ...jobs.filter((job) => !isListed(job))], skipped };
+  return {
+    jobs: [...jobs.filter(isListed), ...jobs.filter((job) => !isListed(job))],
+    skipped,
+    skippedCounts,
+  };
 }

@@ -62,7 +62,11 @@ export interface UsualJobs {
 }
 
 type CampaignFlags = JobFlags &
-  PreparationFlags & { readonly output?: readonly ReportOutput[]; readonly html?: boolean };
+  PreparationFlags & {
+    readonly output?: readonly ReportOutput[];
+    readonly html?: boolean;
+    readonly full?: boolean;
+  };
 
 export interface PreparedCampaign {
   readonly jobs: readonly FileJob[];
@@ -242,10 +246,10 @@ class JobSelection {
       .filter((job) => whyTrialsOnly(registry, job) === undefined)
       .map((job) => this.withUserSystem(registry, job));
     const named = [...this.words, ...(this.usual.scenarios ?? [])];
-    const { jobs, skipped } = selectPolicyJobs(registry, possible, named);
+    const { jobs, skipped, skippedCounts } = selectPolicyJobs(registry, possible, named);
     if (jobs.length === 0 && skipped.length > 0)
       throw new UsageError([...skipped, "every scenario was skipped: name one to run it anyway"]);
-    printLines(stderr, skipped);
+    printLines(stderr, this.flags.full === false ? skippedCounts : skipped);
     if (this.hasOutput("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
       throw new UsageError([
         "--output lcov: only Node.js programs have code coverage: name their machine file with --system",

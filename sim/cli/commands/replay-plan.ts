@@ -10,8 +10,9 @@ import { storyJson } from "../../campaign/report/calls/story-json.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
+import { nextLines } from "../../campaign/report/text/screen.ts";
 import { renderPlan } from "../../campaign/report/run/plan-summary.ts";
-import { renderFailedReplay, renderReplay } from "../../campaign/report/run/replay-report.ts";
+import { renderFailedReplay, renderReplay, replayVerdict } from "../../campaign/report/run/replay-report.ts";
 import {
   eventProblem,
   renderAround,
@@ -158,8 +159,8 @@ export async function replayPlan(
   const whyExpected = reasonOf(registry, plan, flags.strict);
   const shown = withoutSecrets(replayed);
   const views = viewLines(shown, flags, page);
-  const report = (): string[] =>
-    renderReplay(shown, reruns.plainDigest, whyExpected, flags.log, page, flags.full);
+  const log = flags.log ?? (flags.full ? "violation" : "none");
+  const report = (): string[] => renderReplay(shown, reruns.plainDigest, whyExpected, log, page);
   if (flags.json) process.stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
   else if (flags.step) await stepThrough(process, shown, whyExpected);
   else printLines(process.stdout, views ?? (flags.open ? [runTitle(replayed, page)] : report()));
@@ -169,14 +170,18 @@ export async function replayPlan(
   output.printBounds(failures);
   const gaps = plan.regression === undefined || failures.length > 0 ? null : gapsIn(shown.outcome);
   if (gaps !== null) output.printGaps(gaps);
-  if (gaps?.isUntested === false && written === null && debugging === null) output.printLimits(saved);
   output.printComparisons(shown, reruns);
 
-  if (!(await output.writeFiles(replayed, whyExpected, other))) return EXIT.usage;
-  return failures.some(isUnexpected) || gaps?.isUntested === true || !isReproduced(replayed, reruns)
-    ? EXIT.violation
-    : EXIT.ok;
+  const isWritten = await output.writeFiles(replayed, whyExpected, other);
+  const problem = isReproduced(replayed, reruns) ? (gaps?.isUntested === true ? NOT_TESTED : null) : NOT_SAME;
+  const isTested = gaps?.isUntested === false && written === null && debugging === null;
+  output.printVerdict(shown.outcome, failures, problem, isTested ? saved.regression : undefined);
+  if (!isWritten) return EXIT.usage;
+  return failures.some(isUnexpected) || problem !== null ? EXIT.violation : EXIT.ok;
 }
+
+const NOT_TESTED = "NOT TESTED: the run no longer reaches the situation in which the plan failed.";
+const NOT_SAME = "FAILED: two runs of the same plan differ.";
 
 /** The other runs of the same plan with which a replay is compared. Each is null if there was no such run. */
 interface Reruns {
@@ -227,7 +232,11 @@ class ReplayOutput {
   private readonly source: string;
 
   constructor(process: CliContext["process"], flags: ReplayFlags, source: string) {
-    this.page = screenFor(process, flags);
+    const { until, around, state, print, log = "none" } = flags;
+    // These flags ask for something other than the usual report, which needs the whole width.
+    const hasView =
+      (until ?? around ?? state ?? print) !== undefined || flags.diff || flags.step || flags.json;
+    this.page = screenFor(process, { full: flags.full || hasView || log !== "none" });
     this.process = process;
     this.flags = flags;
     this.source = source;
@@ -253,12 +262,42 @@ class ReplayOutput {
       if (kind === "bound") this.print(["", ...renderViolation(violation, null, this.page)]);
   }
 
-  /** Says how little a passing regression proves, since an incomplete fix may pass it. */
-  printLimits({ regression }: Plan): void {
-    if (regression?.expected !== "passes") return;
-    const others = regression.variations ? `, and so do its ${regression.variations} variations` : "";
-    const verify = this.page.style.command(commandLine(["npx", "cache-sim", "verify", this.source]));
-    this.print(["", `The plan passes${others}. To check a fix on other plans too:`, `  ${verify}`]);
+  /**
+   * Ends the output with the verdict and the next command.
+   * @param problem a verdict that overrides the run's own
+   * @param regression the record of the saved plan, if this run tested it and passed
+   */
+  printVerdict(
+    outcome: Outcome,
+    failures: readonly Failure[],
+    problem: string | null,
+    regression: Plan["regression"],
+  ): void {
+    const { page, source, flags } = this;
+    const verify = commandLine(["npx", "cache-sim", "verify", source]);
+    // Say how little a passing regression proves, since an incomplete fix may pass it.
+    if (problem === null && regression?.expected === "passes") {
+      const others = regression.variations ? `, and so do its ${regression.variations} variations` : "";
+      const text = `The plan passes${others}. To check a fix on other plans too:`;
+      return this.print(["", ...nextLines(text, verify, page)]);
+    }
+    if (page.isBrief !== true || flags.open) return;
+    const failureCount = failures.filter(isUnexpected).length;
+    const verdict = problem ?? replayVerdict(outcome, failureCount);
+    const lines = ["", (problem !== null || failureCount > 0 ? page.style.bad : page.style.good)(verdict)];
+    const own = replayLine(source, flags);
+    const [text, command] =
+      failures.length === 0 || problem !== null || looksLikeTrace(source)
+        ? ["To see the run as a diagram:", `${own} --open`]
+        : outcome.plan.trials !== undefined && outcome.plan.regression !== undefined
+          ? ["After you have changed the code, check your fix:", verify]
+          : outcome.plan.otherChoices === "mildest" || outcome.plan.trials !== undefined
+            ? ["To see the steps that led to it:", own.replace(" replay ", " explain ")]
+            : [
+                "To reduce the run to the operations and faults that matter:",
+                own.replace(" replay ", " shrink "),
+              ];
+    this.print([...lines, ...nextLines(text, command, page)]);
   }
 
   /** Says what a passing regression plan no longer exercises. */

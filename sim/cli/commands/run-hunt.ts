@@ -2,7 +2,8 @@ import { performance } from "node:perf_hooks";
 import { coverageOf } from "../../campaign/report/campaign/coverage.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure } from "../../campaign/report/campaign/verdict.ts";
-import { renderWarnings } from "../../campaign/report/campaign/warnings.ts";
+import { warningSection } from "../../campaign/report/campaign/warnings.ts";
+import { screenLines } from "../../campaign/report/text/screen.ts";
 import { count, counted, percent, rate, span } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { compareWith } from "../../campaign/search/document/baseline.ts";
@@ -96,7 +97,7 @@ export async function runHunt(
     const details = await detailsOf(document);
     const summary = campaignSummary(hunt.report(), { ...comparison, keptPlans: [] }, page, details);
     printLines(stdout, [
-      ...renderWarnings(document, page),
+      ...screenLines([warningSection(document, page)], Infinity, page),
       "",
       summary,
       visible(`report: ${files.page}; the same command resumes the hunt`),

@@ -1,7 +1,14 @@
 import { basename, join, resolve } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { findingCommand } from "../../campaign/report/campaign/cases.ts";
-import { renderCampaign } from "../../campaign/report/campaign/terminal.ts";
+import {
+  findingNextLines,
+  renderCampaign,
+  type TerminalOptions,
+} from "../../campaign/report/campaign/terminal.ts";
+import { commandLine } from "../../campaign/report/text/command-line.ts";
+import type { Page } from "../../campaign/report/text/page.ts";
+import { nextLines } from "../../campaign/report/text/screen.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
@@ -9,7 +16,7 @@ import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
 import { expectedViolations, type IsExpected } from "../../engine/registry/expected-violations.ts";
 import { rowFindings } from "../../campaign/search/findings.ts";
 import { rowOf, type SeedResults } from "../../campaign/search/ledger.ts";
-import { type SeedRange, seedsOfShard } from "../../engine/registry/job.ts";
+import { countSeeds, type SeedRange, SEEDS_MAX, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
   type CampaignDocument,
@@ -19,7 +26,9 @@ import {
 import { type CliContext, pageFor, printLines, screenFor, silencing } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
+import { scenarioWordOf } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
+import { bareRunLines, nearbyScenarios } from "./bare-run.ts";
 import { documentIn } from "./document-file.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign, type PreparedCampaign, requireFolder, type UsualJobs } from "./prepare-campaign.ts";
@@ -31,6 +40,7 @@ import { addToCorpus, findingPlans, saveFindings } from "./save-findings.ts";
 import { searchInStages } from "./search-in-stages.ts";
 import type { TimeBudget } from "./time-budget.ts";
 import { createCheckpoints, detailsOf, writeOutputs } from "./write-outputs.ts";
+import { isTrialScenario } from "../../campaign/trials/trials.ts";
 import { pairsOfShard } from "../../campaign/search/batches.ts";
 
 /** Implements `run`: runs each scenario under each policy with many seeds, and prints the violations. */
@@ -46,7 +56,7 @@ export async function runScenarios(
   const { stdout, stderr } = process;
   const hasSeeds = process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));
   const usual = { hasTrials: true, workers: executor, budget, ...pairListing(flags, words, hasSeeds) };
-  let prepared = await prepareCampaign(context, flags, words, usual);
+  let prepared = await prepare(context, flags, words, usual);
   const { registry, invariantFiles } = prepared;
   const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
   prepareFolders(flags);
@@ -101,7 +111,13 @@ export async function runScenarios(
   const document = { ...searched, ...(diagnoses.length > 0 && { diagnoses }) };
   const comparison = compareWith(document, baseline);
   const details = await detailsOf(document);
-  const shown = { document, comparison, invariantFiles, findingFiles, isFull: flags.full };
+  const shown = {
+    document,
+    comparison,
+    invariantFiles,
+    findingFiles,
+    ...scenarioNaming(prepared, flags, process.cwd()),
+  };
   printLines(stdout, renderCampaign(shown, page, details));
   const saved = await saveFindings(context, plans, flags);
   const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
@@ -114,6 +130,7 @@ export async function runScenarios(
     ...(hasIndex ? [visible(`The report of the campaign: ${index.file}`)] : []),
     ...oneSeed.map((line) => page.style.notable(line)),
     campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page, details),
+    ...(flags.full || ran.exitCode !== null ? [] : nextStepLines(shown, flags, process.argv, page)),
   ]);
   const isWritten = await writeOutputs(context, flags.output ?? [], report);
   if (flags.json) {
@@ -125,6 +142,61 @@ export async function runScenarios(
   if (ran.exitCode !== null) return ran.exitCode;
   if (isFailure(document, comparison)) return EXIT.violation;
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
+}
+
+async function prepare(
+  context: CliContext,
+  flags: RunFlags,
+  words: readonly string[],
+  usual: UsualJobs,
+): Promise<PreparedCampaign> {
+  if (words.length > 0) return prepareCampaign(context, flags, words, usual);
+  const remarks: string[] = [];
+  const nearby = nearbyScenarios(flags, context.process.cwd(), remarks);
+  const prepared = await prepareCampaign(context, flags, nearby, usual);
+  printLines(context.process.stderr, [
+    ...remarks,
+    ...bareRunLines(prepared.jobs, flags, usual.workers?.workerCount ?? 1),
+  ]);
+  return prepared;
+}
+
+function scenarioNaming({ jobs, outline = jobs }: PreparedCampaign, { full, shard }: RunFlags, cwd: string) {
+  return {
+    // A shard may have no seed of a scenario even if it runs to its end.
+    scenarios: shard === undefined ? outline.map(({ scenario }) => scenario.name) : [],
+    scenarioWord: (file: string): string => (full ? file : scenarioWordOf(file, cwd)),
+  };
+}
+
+/** Suggests the next command: one about the first finding, or else the same command with a larger search. */
+function nextStepLines(
+  shown: TerminalOptions,
+  flags: RunFlags,
+  argv: readonly string[],
+  page: Page,
+): string[] {
+  const lines = findingNextLines(shown, page);
+  if (lines.length > 0 || flags.shard !== undefined) return lines;
+  function suggest(text: string, old: RegExp, ...added: string[]): string[] {
+    const words = argv.slice(2).flatMap((word) => word.split(/(?<=^--[\w-]+)=/));
+    const kept = words.filter((word, at) => !old.test(word) && !old.test(words[at - 1] ?? ""));
+    return nextLines(text, commandLine(["npx", "cache-sim", ...kept, ...added]), page);
+  }
+  const { rows, stoppedBy } = shown.document;
+  if (stoppedBy === "time")
+    return suggest(
+      "To search for longer:",
+      /^--time-?budget$/i,
+      "--time-budget",
+      `${Math.ceil((flags.timeBudget ?? 0) / 15_000)}m`,
+    );
+  // The seeds of a service's searches are pairs of requests, which have all been tried.
+  if (rows.some(({ scenario }) => isTrialScenario(scenario))) return [];
+  const last = flags.seeds.last + Math.max(20, 4 * countSeeds(flags.seeds));
+  return last > SEEDS_MAX
+    ? []
+    : suggest("To try more seeds:", /^--seeds?$/, "--seeds", `${flags.seeds.last + 1}..${last}`);
 }
 
 /** A command that selects pairs by their numbers or by their code lists them all at once. */

@@ -100,7 +100,10 @@ export async function saveFindings(
     findings.filter(({ isExpected }) => wantsAll || html || !isExpected),
     advice,
   );
-  if (count > 0) lines.push(visible(`${counted(count, "plan")} in ${reports}/ to edit and replay`));
+  if (count > 0)
+    lines.push(
+      visible(`${counted(count, "plan")} in ${reports}/ to edit and replay (a plan is the input of one run)`),
+    );
   const failuresFirst = [...new Set([...failuresIn(findings), ...findings])];
   const pages = html
     ? await keepPages(saving, failuresFirst, { isStrict: strict, runLimit }, PAGES_SHARE * timeBudget)

@@ -4,6 +4,7 @@ import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { commandLine, replayLine } from "../../campaign/report/text/command-line.ts";
 import { explainProgressText } from "../../campaign/report/run/explain-report.ts";
+import { nextLines } from "../../campaign/report/text/screen.ts";
 import { renderShrunk, shrinkProgressText } from "../../campaign/report/run/shrink-report.ts";
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
@@ -69,29 +70,32 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
     case "shrunk":
   }
   const why = shrinking.plan.failure?.kind === undefined ? whyExpected(shrinking.violation) : null;
-  printLines(stdout, renderShrunk(shrinking, why, page));
   const kept = keptPlan(shrinking, replayable, flags, why === null ? "passes" : "fails");
   const problems = await tryWrite(
     file,
     planText(kept),
     "the plan is printed; --out FILE writes it elsewhere",
   );
+  printLines(stdout, renderShrunk(shrinking, why, page, await shrunkStory(shrinking, registry, page)));
   if (problems.length > 0) {
     // Print the plan if it cannot be saved, because shrinking may have taken minutes.
     printLines(stdout, ["", planText(kept)]);
     printLines(stderr, problems);
     return EXIT.usage;
   }
-  const command = (name: string): string => page.style.command(commandLine(["npx", "cache-sim", name, file]));
-  printLines(stdout, [
-    ...(await shrunkStory(shrinking, registry, page)),
-    "",
-    visible(`written to ${file}`),
-    `  ${command("replay")}`,
-    `  ${command("explain")}`,
-  ]);
-  if (work.exitCode !== null || flags.html === undefined) return work.exitCode ?? EXIT.ok;
-  return writePage(context, flags.html, shrinking, registry, file);
+  const command = (name: string): string => commandLine(["npx", "cache-sim", name, file]);
+  printLines(stdout, ["", visible(`written to ${file}`)]);
+  if (flags.full)
+    printLines(
+      stdout,
+      ["replay", "explain"].map((name) => `  ${page.style.command(command(name))}`),
+    );
+  const code =
+    work.exitCode ??
+    (flags.html === undefined ? EXIT.ok : await writePage(context, flags.html, shrinking, registry, file));
+  if (!flags.full)
+    printLines(stdout, nextLines("To see the steps that lead to the failure:", command("explain"), page));
+  return code;
 }
 
 async function writePage(

@@ -72,9 +72,11 @@ async function setUpAndRun(
   caller: object,
   testEnd?: AbortSignal,
 ): Promise<SimulationCoverage | void> {
+  const name = runningVitestTest()?.name;
+  const testSource = async () => (await import("./test-source.ts")).testSourceAt(caller, name);
   function run(setup: ScriptSetup): Promise<SimulationCoverage | void> {
     const signal = AbortSignal.any([setup.options.signal, testEnd].filter((each) => each !== undefined));
-    return runSeeds({ ...setup, options: { ...setup.options, signal } }, script);
+    return runSeeds({ ...setup, testSource, options: { ...setup.options, signal } }, script);
   }
   if ("system" in Object(options))
     return inQueue(async () => run(await setUpSystem(options as SimulateSystemOptions, caller)));

@@ -9,6 +9,7 @@ interface StoredError {
 
 export interface VitestTest {
   readonly type: string;
+  readonly name?: string;
   readonly concurrent?: boolean;
   readonly result?: { state: string; errors?: StoredError[] };
   readonly context?: { readonly signal?: AbortSignal };

@@ -10,18 +10,20 @@ import {
   type Route,
   text,
   toggle,
-  withDefault,
 } from "../route.ts";
 import { full, programs, real, RUN_USAGE, strict, times, whichRun } from "./parameters.ts";
 
 export const replay = {
   brief: "Run one plan again and show what happened",
   usage: [...RUN_USAGE, "FILE.jsonl.gz [FLAGS]", "FILE --export FORMAT OUT", "--diff A.jsonl.gz B.jsonl.gz"],
-  intro: `Runs one plan and records every event. It prints the first violation with the
-operations that prove it, the number of other violations, a summary of the plan,
-the trace hash, and the events around the violation. The same plan prints the
-same output on every computer. For Node.js programs, it prints the requests and
-queries involved in the violation, each with its source line.
+  intro: `Runs one plan and records every event. It tells the story of the first
+violation, and prints the faults, the trace hash and the verdict. The same plan
+prints the same output on every computer. For Node.js programs, it prints the
+requests and queries involved in the violation, each with its source line.
+
+--full prints up to 20 violations, a summary of the plan, and the events around
+the first violation. --log violation and --log all imply it. A scenario that
+names only one policy needs no --policy.
 
 --until, --around, --state and --print show one part of the run instead.
 --open writes an HTML report, to --html or into reports/, and opens it.
@@ -69,7 +71,7 @@ ${EXIT_CODES}`,
     real,
     programs,
     times,
-    log: withDefault("violation", choice(["violation", "all", "none"], "Events to print")),
+    log: choice(["violation", "all", "none"], "Events to print"),
     full,
     until: parsed(parseEvent, "EVENT", "Print the events up to EVENT"),
     around: parsed(parseEvent, "EVENT", "Print the events around EVENT"),

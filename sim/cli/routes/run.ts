@@ -42,9 +42,11 @@ export const run = {
   usage: ["[SCENARIO...] [FLAGS]"],
   intro: `Runs each scenario under each policy with each seed.
 
-  cache-sim run          runs your scenarios/ folder. If you have none, it runs
-                         the built-in scenarios (several minutes on two cores)
-  cache-sim run "*"      runs your scenarios and the built-in ones
+  cache-sim run          runs the scenario files in this folder and scenarios/.
+                         If you have none, it runs the built-in scenarios, and
+                         first says how long they take. With --policy, --system
+                         or --tag, it looks for yours only in scenarios/
+  cache-sim run "*"      runs your scenarios/ folder and the built-in ones
   cache-sim run NAME...  runs the named scenarios
 
 --system FILE tests your own system instead of the cache. If you have no
@@ -73,11 +75,12 @@ NODE.JS SERVICES
   the findings takes up to a quarter of the search time, or --shrink-budget.
 
 RESULTS
-  The command prints the findings, then a table. With more than eight
-  scenarios, the table shows only each policy's totals. --full prints every
-  row, a replay command for each expected violation, the legend, recovery times
-  and coverage. --json prints only the verdict, the findings and what was not
-  tested; --output json has the complete report.
+  The command prints one screen: the findings, a table, what was not tested, the
+  verdict and the next command. A long table shows only each policy's totals.
+  --full prints every row, a replay command for each expected violation, the
+  legend, recovery times and coverage, and ends with the verdict. --json prints
+  only the verdict, the findings and what was not tested; --output json has the
+  complete report.
 
   The plans of failed seeds are saved in the reports folder. --plans also saves
   those of expected violations, and --html adds an HTML report for each plan.

@@ -19,7 +19,7 @@ test("explain shows the timer and the message that overwrote the key, and each r
   const { story, replicas } = explanationOf(found, describeCacheEvent);
   const text = story.map((step) => step.text).join("\n");
   expect(text).toMatch(/^on a timer, n1 sends to n\d "retry"/m);
-  expect(text).toMatch(/^n3 receives from n1 "retry".* → n3 holds deleted \(3\.n1@1\)$/m);
+  expect(text).toMatch(/^n3 receives from n1 "retry".* → n3 holds deleted \(version 3\.n1@1\)$/m);
   const rows = replicas?.rows.filter(({ machine, timeUs }) => machine === "n3" && timeUs > 0);
   expect(rows?.map((row) => [Math.floor(row.timeUs / 1000), row.text])).toEqual([
     [100, "deleted (1.n1@1)"],

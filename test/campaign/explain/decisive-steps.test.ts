@@ -67,7 +67,7 @@ test("explain lists the acknowledged write, its loss and the wrong read in at mo
   const found = await explain(plan, { registry: { systems: [system], invariants }, runs: 1 });
   if (found === null) throw new Error("the plan passes");
   const steps = (isFull: boolean): string[] =>
-    renderSteps(found, null, describeCacheEvent, { style: plainStyle, width: 200 }, { isFull }).filter(
+    renderSteps(found, null, describeCacheEvent, { style: plainStyle, width: 200, isBrief: !isFull }).filter(
       (line) => /^ ?\d+\. /.test(line),
     );
   expect(steps(false).length).toBeLessThanOrEqual(12);
@@ -77,7 +77,7 @@ test("explain lists the acknowledged write, its loss and the wrong read in at mo
   expect(steps(true).length).toBeGreaterThan(20);
 });
 
-const page = { style: plainStyle, width: 200 };
+const page = { style: plainStyle, width: 200, isBrief: true };
 const textOf = (steps: FailureSteps): string => renderSteps(steps, null, describeCacheEvent, page).join("\n");
 
 test("explain prints the steps that led to the failure before it starts rerunning the plan", async () => {

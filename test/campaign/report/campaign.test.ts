@@ -1,6 +1,9 @@
 import { stripVTControlCharacters } from "node:util";
 import { describe, expect, test } from "vitest";
-import { campaignSummary, renderFindings } from "../../../sim/campaign/report/campaign/findings.ts";
+import { renderFailures, type ReplayCommand } from "../../../sim/campaign/report/campaign/failures.ts";
+import { campaignSummary, expectedSection } from "../../../sim/campaign/report/campaign/findings.ts";
+import { screenLines } from "../../../sim/campaign/report/text/screen.ts";
+import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
 import { campaignLegend, createCampaignTable } from "../../../sim/campaign/report/campaign/table.ts";
 import type { Page } from "../../../sim/campaign/report/text/page.ts";
 import { createStyle, plainStyle } from "../../../sim/campaign/report/text/style.ts";
@@ -120,6 +123,14 @@ describe("the campaign results table", () => {
     }
   });
 });
+
+function renderFindings(findings: readonly Finding[], command: ReplayCommand, on: Page): string[] {
+  const failures = groupFindings(findings.filter((each) => !each.isExpected));
+  return [
+    ...renderFailures(failures, command, on),
+    ...screenLines([expectedSection(findings, command, on)], 40, on),
+  ];
+}
 
 describe("the findings of a campaign", () => {
   const command = ({ scenario, policy, seed }: Finding): string => `replay ${scenario} ${policy} ${seed}`;

@@ -313,11 +313,13 @@ describe("a replay", () => {
     const usual: Invariant = { ...mostOk, check: () => Array.from({ length: 25 }, () => violation([])) };
     const replayed = await replay(toyPlan(), { ...options, invariants: [usual, mostOk] });
     const why = ({ invariant }: Violation) => (invariant === "none-ok" ? null : "as meant");
-    const text = renderReplay(replayed, replayed.outcome.digest, why, "none", plainPage).join("\n");
-    expect(text).toContain("none-ok, key k  UNEXPECTED");
-    expect(text).toMatch(/^.*\n\n26 violations\n\nnone-ok, key k {2}UNEXPECTED\n/);
-    expect(text).toContain("and 25 more violations (--full shows more): ");
-    const full = renderReplay(replayed, replayed.outcome.digest, why, "none", plainPage, true).join("\n");
+    const brief = renderReplay(replayed, replayed.outcome.digest, why, "none", {
+      ...plainPage,
+      isBrief: true,
+    });
+    expect(brief[2]).toBe("none-ok was violated for key k  UNEXPECTED");
+    const full = renderReplay(replayed, replayed.outcome.digest, why, "none", plainPage).join("\n");
+    expect(full).toMatch(/^.*\n\n26 violations\n\nnone-ok, key k {2}UNEXPECTED\n/);
     expect(full).toContain("and 6 more violations: ");
   });
 

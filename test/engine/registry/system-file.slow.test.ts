@@ -283,7 +283,7 @@ describe("an invalid system file", () => {
 test("the violation shown in extending.md matches a real run of the example counter", async () => {
   const page = readFileSync(join(root, "docs/simulator/extending.md"), "utf8");
   const [, variant = "", invariant, seed, summary = ""] =
-    /^counter, (\S+): (\S+) {2}4 of 60 seeds, such as (\d+)\n {2}(.+)$/m.exec(page) ?? [];
+    /^counter, (\S+): (\S+) violated in 4 of 60 seeds \(such as seed (\d+)\)\n {2}(.+)$/m.exec(page) ?? [];
   const read = readScenario("examples/counter.yaml", known);
   if (!read.ok) throw new Error(JSON.stringify(read.problems));
   const violations = await violationsOf(`./examples/counter.ts#${variant}`, Number(seed), read.value);

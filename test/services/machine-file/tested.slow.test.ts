@@ -6,7 +6,7 @@ import { checkScenario } from "../../../sim/campaign/testing/check-scenario.ts";
 import { isErrorBody } from "../../../sim/services/calls/error-body.ts";
 import { machineFileLoader } from "../../../sim/cli/library/machine-file-loader.ts";
 import { unknownOperations } from "../../../sim/services/machine-file/tested/operation-names.ts";
-import { cli, emptyFolder, linesOf } from "../../support/cli.ts";
+import { cli, emptyFolder, linesOf, verdictOf } from "../../support/cli.ts";
 import { isFull } from "../../support/depth.ts";
 
 const SERVER = `import { createServer } from "node:http";
@@ -130,7 +130,7 @@ test("a service with no successful write fails as untested, and each report form
     expect(text).toContain("Operations that worked: 2 of 2; writes: 1 of 1 (swallowed, sound)");
     expect(text).toContain("Not looked for, unless your invariants do: lost writes");
   }
-  expect(linesOf(ran.stdout).at(-1)).toMatch(/^FAILED: 5 unexpected problems;/);
+  expect(verdictOf(ran.stdout)).toMatch(/^FAILED: 5 unexpected problems;/);
 });
 
 test.runIf(isFull)("a failing sign-up is reported if it is the service's only write", async () => {

@@ -21,11 +21,11 @@ function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>>
   return steps;
 }
 
-export function renderAimedSteps(rows: readonly CampaignRow[], isFull: boolean, { width }: Page): string[] {
+export function renderAimedSteps(rows: readonly CampaignRow[], { width, isBrief }: Page): string[] {
   const steps = [...triedIn(rows)];
   if (steps.length === 0) return [];
-  const title = `Aimed faults hit ${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length} kinds of steps`;
-  if (!isFull) return ["", ...wrap(`${title}; --full lists them`, width)];
+  const title = `Aimed faults hit ${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length} kinds of steps (messages or calls that a program sends)`;
+  if (isBrief === true) return wrap(`${title}; --full lists them.`, width);
   return [
     "",
     ...wrap(`${title} (runs by effect):`, width),

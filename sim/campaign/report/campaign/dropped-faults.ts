@@ -4,9 +4,12 @@ import { count, counted } from "../text/units.ts";
 
 /** A phrase that follows a fault's name, and says why the fault was left out of a plan. */
 export function dropReasonText(reason: string): string {
-  return reason === "already-down"
-    ? "on a machine that was already down"
-    : `beyond ${reason}; "budget: { enforced: false }" injects these too`;
+  if (reason === "already-down") return "on a machine that was already down";
+  const effect =
+    reason === "budget.clockSkew"
+      ? "put the clocks too far apart"
+      : "erased the data of too many machines at once";
+  return `that would have ${effect}. To allow them, set "budget: { enforced: false }"`;
 }
 
 /** One sentence for each reason why the campaign's plans left out faults that their scenarios requested. */
@@ -16,10 +19,8 @@ export function droppedFaultTexts(rows: readonly CampaignRow[]): string[] {
     (tally.droppedFaults ?? []).map((each) => ({ ...each, scenario })),
   );
   return [...groupBy(all, ({ name }) => name)].map(([reason, own]) => {
-    const { scenario, seed, example } = own.reduce((most, each) =>
-      each.seedCount > most.seedCount ? each : most,
-    );
+    const { scenario, seed } = own.reduce((most, each) => (each.seedCount > most.seedCount ? each : most));
     const share = `${count(sumOf(own, ({ seedCount }) => seedCount))} of ${counted(runCount, "run")}`;
-    return `In ${share} (such as ${scenario}, seed ${seed}: ${example}), the simulator skipped faults ${dropReasonText(reason)}.`;
+    return `In ${share} (such as seed ${seed} of ${scenario}), the simulator skipped faults ${dropReasonText(reason)}.`;
   });
 }

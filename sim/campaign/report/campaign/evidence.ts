@@ -21,9 +21,11 @@ export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   const checked = sumOf(guarantees, (each) => each.checked);
   const waived = sumOf(guarantees, (each) => each.waived);
   const reads = hits === 0 ? "" : `; ${counted(hits, "read")} returned a value`;
-  return [
-    `Evidence: ${counted(checked, "check")} of ${counted(names.size, "guarantee")}, ${count(waived)} waived${reads}.`,
-  ];
+  const excused =
+    waived === 0
+      ? ""
+      : ` Another ${count(waived)} checks were waived, because their guarantee did not apply to the run.`;
+  return [`Evidence: ${counted(checked, "check")} of ${counted(names.size, "guarantee")}${reads}.${excused}`];
 }
 
 /** Lists the guarantees whose checks were always waived, so that a passing campaign says nothing about them. */

@@ -10,7 +10,7 @@ import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
 import { causeWithNotes } from "./cause-text.ts";
-import { groupNotes, groupOthers, groupSeeds, groupTitle } from "./group-text.ts";
+import { groupHeading, groupNotes, groupOthers } from "./group-text.ts";
 
 export type ReplayCommand = (finding: Finding) => string;
 
@@ -30,7 +30,7 @@ export function renderFailures(
     style.bad(counted(failures.length, "UNEXPECTED problem") + kinds),
     ...failures.flatMap((group) => [
       "",
-      style.bad(visible(groupTitle(group))) + style.faint(visible(`  ${groupSeeds(group)}`)),
+      ...wrap(visible(groupHeading(group)), page.width).map(style.bad),
       ...paragraph(group.finding.summary, page),
       ...storyLines(group.finding, page),
       ...othersLines(group, page),

@@ -6,61 +6,37 @@ import type { Finding } from "../../search/findings.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import type { KeptPlan } from "../../search/document/document.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
-import { operationLines } from "../run/certificate.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
+import { counterexampleLines } from "../run/certificate.ts";
+import { staleReadIn } from "../run/operation-story.ts";
+import { type Section, section } from "../text/screen.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { INDENT, indented, innerPage, wrap } from "../text/wrap.ts";
-import { groupSeeds, groupTitle } from "./group-text.ts";
+import { INDENT, indented, wrap, wrapPhrases } from "../text/wrap.ts";
+import { groupHeading } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
 import { hiddenKindsText, isOutOfTime, undecidedText } from "./verdict.ts";
-import { renderFailures, type ReplayCommand } from "./failures.ts";
+import type { ReplayCommand } from "./failures.ts";
 import type { ReportDetails } from "./report-details.ts";
 
-/** Renders a campaign's distinct problems: the unexpected ones with their replay commands, then the expected ones. */
-export function renderFindings(
+/** Lists the expected violations. `--full` adds a summary and a replay command to each. */
+export function expectedSection(
   findings: readonly Finding[],
   replayCommand: ReplayCommand,
   page: Page,
-  isFull = true,
-): string[] {
-  const { style, width } = page;
+): Section {
+  const { style, width, isBrief } = page;
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
-  const failures = renderFailures(
-    groupFindings(findings.filter(({ isExpected }) => !isExpected)),
-    replayCommand,
-    page,
-  );
-  if (expected.length === 0) return failures;
-  const command = (finding: Finding): string => INDENT + style.command(replayCommand(finding));
-  const shortest = shortestOf(expected.map(({ finding }) => finding));
-  return [
-    ...failures,
-    "",
-    ...wrap(
-      `${counted(expected.length, "expected violation")}: the policy does not guarantee these invariants`,
-      width,
-    ).map((line) => style.strong(line)),
-    "",
-    ...expected.flatMap((group) => {
-      const [title, seeds] = [visible(groupTitle(group)), `  ${groupSeeds(group)}`];
-      if (!isFull)
-        return style.notable(title) + style.faint(visibleAtMost(seeds, Math.max(0, width - title.length)));
-      const summary = INDENT + visibleAtMost(group.finding.summary, width - INDENT.length);
-      return [style.notable(title) + style.faint(visible(seeds)), summary, command(group.finding)];
-    }),
-    ...(isFull
-      ? []
-      : [
-          "",
-          ...wrap(
-            "One counterexample (--open shows it in a browser; --full prints each violation's replay command):",
-            width,
-          ),
-          ...indented(counterexampleOf(shortest, innerPage(page)), INDENT),
-          command(shortest),
-        ]),
-  ];
+  if (expected.length === 0) return section([]);
+  const title = `${counted(expected.length, "expected violation")}: the policy does not guarantee these invariants`;
+  const items = expected.map((group) => {
+    const heading = wrap(visible(groupHeading(group)), width - INDENT.length).map(style.notable);
+    if (isBrief === true) return indented(heading, INDENT);
+    const summary = visibleAtMost(group.finding.summary, width - INDENT.length);
+    return [...heading, ...indented([summary, style.command(replayCommand(group.finding))], INDENT)];
+  });
+  return section(["", ...wrap(title, width).map(style.strong)], items, 3, "expected violations");
 }
 
 const OPERATIONS_MAX = 4;
@@ -73,17 +49,23 @@ function operationsOf({ violation }: Finding): readonly Operation[] {
     : [];
 }
 
-/** Picks the finding with the shortest counterexample, preferring those in which two or more operations conflict. */
-function shortestOf(findings: readonly Finding[]): Finding {
+/** Picks the finding that is easiest to understand: a stale read, or else the shortest conflict of two or more operations. */
+export function clearestOf(findings: readonly Finding[]): Finding | undefined {
   const size = (finding: Finding): number => {
+    if (finding.violation !== null && staleReadIn(finding.violation) !== null) return 0;
     const { length } = operationsOf(finding);
-    return length > 1 ? length : Infinity;
+    return length > 1 ? length : OPERATIONS_MAX + 1;
   };
-  return findings.reduce((a, b) => (size(b) < size(a) ? b : a));
+  return findings.toSorted((a, b) => size(a) - size(b))[0];
 }
 
-function counterexampleOf(finding: Finding, page: Page): string[] {
-  return [...wrap(visible(finding.summary), page.width), ...operationLines(operationsOf(finding), page)];
+export function exampleLines(finding: Finding, page: Page): string[] {
+  const { scenario, policy, seed, name: invariant, summary } = finding;
+  const violation = { invariant, key: null, summary, operations: operationsOf(finding), notes: [] };
+  return [
+    visible(`For example, in seed ${seed} of ${scenario} under ${subjectName(policy)}:`),
+    ...counterexampleLines(violation, page),
+  ];
 }
 
 const STOPPED: Readonly<Record<StoppedBy, string>> = {
@@ -115,8 +97,8 @@ export function campaignSummary(
   const errors = errorCount === 0 ? "" : ` and ${count(errorCount)} that ended in an error`;
   const figures =
     `${counted(sum(({ tally }) => runCountOf(tally)) - errorCount, "run")}${errors}, ` +
-    `${span(sum(({ tally }) => tally.virtualUs) / 1000)} of virtual time in ${span(timings.elapsedMs)} ` +
-    `(${workers}, ${rate(sum(({ tally }) => tally.eventCount) / elapsedS)} events/s)`;
+    `${span(sum(({ tally }) => tally.virtualUs) / 1000)} of virtual time in ${span(timings.elapsedMs)}`;
+  const speed = `(${workers}, ${rate(sum(({ tally }) => tally.eventCount) / elapsedS)} events/s)`;
   const { style } = page;
   const groups = groupCompared({ news, known, vanished: [] });
   const [newCount, knownCount] = [groups.news.length, groups.known.length];
@@ -127,15 +109,19 @@ export function campaignSummary(
   ];
   const why = missing ?? (report.stoppedBy === null ? null : STOPPED[report.stoppedBy]);
   // The report can be empty, because a shard gets no seeds if there are more shards than seeds.
-  const passed =
-    rows.length === 0 && why === null
-      ? style.notable("NOTHING RUN")
-      : isOutOfTime(report)
-        ? style.notable("NOTHING TESTED")
-        : style.good(`OK: no unexpected violation${old}${hiddenKindsText(rows)}`);
+  const isEmpty = rows.length === 0 && why === null;
+  const passed = isEmpty
+    ? "NOTHING RUN"
+    : isOutOfTime(report)
+      ? "NOTHING TESTED"
+      : `OK: no unexpected violation${old}${hiddenKindsText(rows)}`;
   const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
-  const verdict = failed.length > 0 ? style.bad(notPassed + old) : passed;
-  const partial = why === null ? "" : style.notable(`PARTIAL, ${why}; `);
+  const verdict = `${why === null ? "" : `PARTIAL, ${why}; `}${failed.length > 0 ? notPassed + old : passed};`;
+  const colour = failed.length > 0 ? style.bad : isEmpty || why !== null ? style.notable : style.good;
+  const lines =
+    page.isBrief === true
+      ? wrapPhrases([...wrap(verdict, page.width), figures], page.width)
+      : [`${verdict} ${figures} ${speed}`];
   const tested = (details?.testedLines(rows) ?? []).flatMap((line) => wrap(visible(line), page.width));
-  return [...tested, `${partial}${verdict}; ${figures}`].join("\n");
+  return [...tested, ...lines.map(colour)].join("\n");
 }

@@ -12,13 +12,28 @@ export function groupTitle({ finding, findings }: FindingGroup): string {
   return `${[...(scenarios.length === 1 ? scenarios : []), ...subjects.map(subjectName)].join(", ")}: ${whatOf(finding)}`;
 }
 
+/** The terminal's heading of a group, as in "partition-heal, abd: linearizable violated in 2 of 20 seeds (first: seed 17)". */
+export function groupHeading(group: FindingGroup): string {
+  const { finding, findings, seedCount } = group;
+  const alike = findings.filter(({ name }) => name === finding.name);
+  const { scenarios, subjects } = placesOf(alike);
+  const title =
+    groupTitle(group) + (finding.kind === "violation" || finding.kind === "bound" ? " violated" : "");
+  if (scenarios.length === 1 && subjects.length === 1) {
+    const [share, example] = seedShare(finding, alike);
+    return `${title} in ${share} (${example}${example === "such as" ? "" : ":"} seed ${finding.seed})`;
+  }
+  const places = scenarios.length > 1 ? ` of ${scenarios.length} scenarios` : "";
+  return `${title} in ${counted(seedCount, "run")}${places}`;
+}
+
 /** Describes a group's failing seeds, as in "12 of 200 seeds, first 17", and their scenarios if there are several. */
 export function groupSeeds({ finding, findings, seedCount }: FindingGroup): string {
   const alike = findings.filter(({ name }) => name === finding.name);
   const here = alike.filter(
     ({ scenario, policy }) => scenario === finding.scenario && policy === finding.policy,
   );
-  const share = seedShare(finding, here);
+  const share = `${seedShare(finding, here).join(", ")} ${finding.seed}`;
   if (here.length === alike.length) return share;
   const { scenarios, subjects } = placesOf(alike);
   const [hasScenarios, hasSubjects] = [scenarios.length > 1, subjects.length > 1];
@@ -56,23 +71,28 @@ export function groupComparisons({ finding, findings }: FindingGroup): string[] 
   return [...new Set(compared.map(({ scenario, comparison }) => `${scenario}: ${comparison}`))];
 }
 
-/** Lists the group's other violated invariants with their seed counts, as in "broken with it: regular 45". Null if there are none. */
+/** Lists the group's other violated invariants with their seed counts, as in "also violated: regular in 45 runs". Null if there are none. */
 export function groupOthers({ finding, findings }: FindingGroup): string | null {
   const seeds = new Map<string, number>();
   for (const { name, seedCount } of findings) {
     if (name !== finding.name) seeds.set(name, (seeds.get(name) ?? 0) + seedCount);
   }
   if (seeds.size === 0) return null;
-  const others = [...seeds].sort(([, a], [, b]) => b - a).map(([name, number]) => `${name} ${count(number)}`);
-  return `broken with it: ${others.join(", ")}`;
+  const others = [...seeds]
+    .sort(([, a], [, b]) => b - a)
+    .map(([name, number]) => `${name} in ${counted(number, "run")}`);
+  return `also violated: ${others.join(", ")}`;
 }
 
-/** Formats "12 of 200 seeds, first 17" for findings with the same scenario, policy and name. The first argument is the example. */
-function seedShare({ seed, seedsRun, kind }: Finding, alike: readonly Finding[]): string {
+/** Returns "12 of 200 seeds" and "first" for findings with the same scenario, policy and name. The first argument is the example. */
+function seedShare(
+  { seed, seedsRun, kind }: Finding,
+  alike: readonly Finding[],
+): [share: string, example: string] {
   const seedCount = alike.reduce((sum, each) => sum + each.seedCount, 0);
   const isFirst = alike.every((each) => seed <= each.seed);
   const which = kind === "bound" ? "worst" : isFirst ? "first" : "such as";
-  return `${count(seedCount)} of ${count(seedsRun)} seeds, ${which} ${seed}`;
+  return [`${count(seedCount)} of ${count(seedsRun)} seeds`, which];
 }
 
 function placesOf(findings: readonly Finding[]) {

@@ -1,6 +1,6 @@
 import { samplingRateText } from "../../../engine/contract/sampling.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { groupFindings, seedsByName } from "../../search/finding-groups.ts";
+import { seedsByName } from "../../search/finding-groups.ts";
 import { type Finding, rowVerdict, untestedReasons } from "../../search/findings.ts";
 import type { CampaignRow, RowTiming } from "../../search/ledger.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
@@ -39,18 +39,19 @@ const FIGURES: readonly TitledColumn[] = [
 ];
 const VERDICT: TitledColumn = { title: "verdict", width: 8, align: "left" };
 /** If the violations column would be narrower than this, violations go on separate lines instead. */
-const VIOLATIONS: TitledColumn = { title: "violations (seeds)", width: 36, align: "left" };
+const VIOLATIONS: TitledColumn = { title: "violations", width: 36, align: "left" };
 const INDENT = "    ";
 
 /**
  * Picks one of three layouts to fit the terminal: everything on one line, violations on separate lines, or both violations and
  * figures on separate lines.
- *
- * @param isShort shows only one invariant for each group of expected violations with the same cause
  */
-export function createCampaignTable(shape: TableShape, page: Page, isShort = false): CampaignTable {
+export function createCampaignTable(shape: TableShape, page: Page): CampaignTable {
   const names = nameColumns(shape);
-  const shownFigures = shape.isOfServices === true ? [] : FIGURES;
+  const isBrief = page.isBrief === true;
+  const isShown = (_figure: unknown, index: number): boolean =>
+    shape.isOfServices !== true && (!isBrief || FIGURES[index]?.title === "operations");
+  const shownFigures = FIGURES.filter(isShown);
   const shapes = [
     [...shownFigures, VERDICT, VIOLATIONS],
     [...shownFigures, VERDICT],
@@ -64,16 +65,18 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
   return {
     header: () => [page.style.strong(tableLine(titles, columns))],
     row(row, timing, findings) {
-      const figures = figureCells(row, timing).slice(0, shownFigures.length);
+      const figures = figureCells(row, timing).filter(isShown);
       const cells = [
         ...nameCells(row, page),
         ...(hasFigures ? figures : []),
         verdictCell(row, findings, page),
       ];
-      const named = hasFigures ? [] : figures.map(({ text }, index) => `${text} ${FIGURES[index]?.title}`);
+      const named = hasFigures
+        ? []
+        : figures.map(({ text }, index) => `${text} ${shownFigures[index]?.title}`);
       const below = [
         ...wrapList(named, usableWidth).map(page.style.faint),
-        ...findingLines(isShort ? inShort(findings) : seedsByName(findings), usableWidth, page),
+        ...findingLines(findings, usableWidth, page),
       ];
       const line = isOneLine
         ? tableLine([...cells, { text: below.shift() ?? "" }], columns).trimEnd()
@@ -81,16 +84,6 @@ export function createCampaignTable(shape: TableShape, page: Page, isShort = fal
       return [line, ...indented(below, margin), ...unseenLines(row, findings, page)];
     },
   };
-}
-
-type ShownFindings = ReturnType<typeof seedsByName>;
-
-function inShort(findings: readonly Finding[]): ShownFindings {
-  const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
-  return [
-    ...seedsByName(findings.filter(({ isExpected }) => !isExpected)),
-    ...expected.map(({ finding, seedCount }) => ({ ...finding, seedCount })),
-  ];
 }
 
 function nameColumns({ scenarios, subjects, seedCount }: TableShape): readonly TitledColumn[] {
@@ -175,12 +168,16 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   return texts.flatMap((text) => indented(wrap(text, width - INDENT.length), INDENT).map(style.notable));
 }
 
-/** Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". Only unexpected ones have "failed". */
-function findingLines(findings: ShownFindings, width: number, { style }: Page): string[] {
-  const items = findings.map(
+/** Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". By default, only the unexpected ones are named. */
+function findingLines(findings: readonly Finding[], width: number, { style, isBrief }: Page): string[] {
+  const all = seedsByName(findings);
+  const named = isBrief === true ? all.filter(({ isExpected }) => !isExpected) : all;
+  const items = named.map(
     ({ name, seedCount, isExpected }) =>
       `${visible(name)} ${isExpected ? "in" : "failed in"} ${counted(seedCount, "seed")}`,
   );
+  if (named.length === 0 && all.length > 0) items.push("no guarantee was violated");
+  if (isBrief === true && items.length > 2) items.splice(1, Infinity, `and ${items.length - 1} more`);
   return wrapList(items, width)
     .flatMap((line) => wrap(line, width))
     .map((line) => line.replaceAll(/\bfailed\b/g, style.bad));

@@ -1,7 +1,11 @@
 /** Renders a campaign's report for the terminal, except for the closing summary. */
 import { basename } from "node:path";
+import { listed } from "../../../engine/check/wording.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
 import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import { countSeeds } from "../../../engine/registry/job.ts";
+import { isOfPolicyFile } from "../../../engine/registry/policy-scenarios.ts";
+import { groupFindings } from "../../search/finding-groups.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
 import { type CampaignDocument, documentFindings } from "../../search/document/document.ts";
 import { type Finding, untestedReasons } from "../../search/findings.ts";
@@ -15,6 +19,7 @@ import {
   verifyCommand,
 } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
+import { cuttable, nextLines, SCREEN, screenLines, type Section, section } from "../text/screen.ts";
 import { count, counted } from "../text/units.ts";
 import { trialCountsOf } from "../../trials/trial-tally.ts";
 import { renderAimedSteps } from "./aimed-steps.ts";
@@ -24,10 +29,12 @@ import { renderCoverage } from "./coverage.ts";
 import { evidenceDetails, evidenceTexts } from "./evidence.ts";
 import { visible } from "../text/visible.ts";
 import { renderExpectations } from "./expectations.ts";
-import { renderFindings } from "./findings.ts";
+import { renderFailures } from "./failures.ts";
+import { clearestOf, exampleLines, expectedSection } from "./findings.ts";
+import { keptPlanCommand } from "./kept-plans.ts";
 import { renderRecoveries } from "./recovery.ts";
 import { campaignLegend, createCampaignTable } from "./table.ts";
-import { renderWarnings } from "./warnings.ts";
+import { warningSection } from "./warnings.ts";
 import { isTrialScenario } from "../../trials/trials.ts";
 import { wrap } from "../text/wrap.ts";
 import type { ReportDetails } from "./report-details.ts";
@@ -39,95 +46,161 @@ export interface TerminalOptions {
   readonly invariantFiles?: readonly string[];
   /** The plans that were saved for `verify`, by the id of their finding. */
   readonly findingFiles?: ReadonlyMap<string, string>;
-  /** Adds every row, a command for each expected violation, the legend, recovery times and coverage. */
-  readonly isFull: boolean;
+  /** The names of the selected scenarios, including those that an early stop kept from running. */
+  readonly scenarios?: readonly string[];
+  /** Returns the shortest argument that names a scenario file in a command. */
+  readonly scenarioWord?: (file: string) => string;
 }
 
-/** With more scenarios than this, the table shows only one total row per policy. */
+/** By default, the table has only one total row per policy if there are more scenarios or rows than this. */
 const SCENARIOS_MAX = 8;
+const ROWS_MAX = 12;
+/** The lines that are kept free for the notes before the search, the saved files, the verdict and the next command. */
+const OTHER_LINES = 10;
 
-/** Renders the findings with their replay commands, followed by the results table. */
-export function renderCampaign(
-  { document, comparison, invariantFiles, findingFiles, isFull }: TerminalOptions,
-  page: Page,
-  details?: ReportDetails,
-): string[] {
+/** Renders the findings with their replay commands, followed by the results table and what was not tested. */
+export function renderCampaign(options: TerminalOptions, page: Page, details?: ReportDetails): string[] {
+  const { document, comparison, findingFiles } = options;
   const { rows, campaign, isComplete } = document;
+  const { style, isBrief = false } = page;
   const findings = documentFindings(document);
-  const fileOf = (finding: Finding): string => scenarioFileOf(document, finding);
-  const commandOf = (finding: Finding): string => {
-    const plan = [...(findingFiles?.values() ?? [])].find((file) => basename(file) === finding.savedPlan);
-    return plan === undefined
-      ? findingCommand(finding, fileOf(finding), invariantFiles)
-      : commandLine(["npx", "cache-sim", "replay", plan]);
-  };
-  const fullSections = (): string[] => [
-    "",
-    ...campaignLegend(!isComplete, page, !isOfServices(rows)),
-    ...renderRecoveries(rows, page),
-    ...renderCoverage(rows, campaign.seeds, page),
-  ];
-  const failure = groupCompared(comparison).news.find(
-    ({ finding }) =>
-      finding.kind === "violation" && !isTrialScenario(finding.scenario) && !finding.diagnosis?.shrunk,
-  )?.finding;
+  const commandOf = (finding: Finding): string => replayCommandOf(finding, options);
+  const unexpected = groupFindings(findings.filter(({ isExpected }) => !isExpected));
   const [saved = document.diagnoses?.find(({ plan }) => plan !== undefined)?.plan] =
     findingFiles?.values() ?? [];
-  return [
-    ...renderFindings(findings, commandOf, page, isFull),
-    ...(saved !== undefined ? ["", `To check your fix: ${page.style.command(verifyCommand(saved))}`] : []),
-    "",
-    ...tableOf(document, findings, isFull, page),
-    ...progressLines(rows, page),
-    ...caseTexts(rows, isFull).flatMap((text) => wrap(visible(text), page.width)),
-    ...[...evidenceTexts(rows), ...(isFull ? evidenceDetails(rows) : [])]
-      .flatMap((text) => wrap(visible(text), page.width))
-      .map(page.style.faint),
-    ...(isFull ? fullSections() : []),
-    ...(details?.terminalTables(rows, isFull, page) ?? []),
-    ...renderAimedSteps(rows, isFull, page),
-    ...renderWarnings(document, page),
-    ...renderExpectations(rows, campaign.shard === null, page),
-    ...renderComparison(comparison, page),
-    ...(failure === undefined
-      ? []
-      : [
-          "",
-          "To shrink the first failure:",
-          `  ${page.style.command(shrinkCommand(failure, fileOf(failure)))}`,
-        ]),
+  const isOneSubject = rows.every(({ policy }) => policy === rows[0]?.policy);
+  // The failures of services are long, and the closing summary says what was tested.
+  const hasFigures = !(isBrief && unexpected.length > 0 && isOfServices(rows) && isOneSubject);
+  const failures = [
+    ...renderFailures(unexpected, commandOf, page),
+    ...(saved !== undefined && hasFigures
+      ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`]
+      : []),
   ];
+  const example = isBrief && unexpected.length === 0 ? clearestOf(findings) : undefined;
+  const lines = (text: string): string[] => wrap(visible(text), page.width);
+  const cases = caseTexts(rows, !isBrief);
+  const isGap = (text: string): boolean => isBrief && text.startsWith("Not ");
+  const evidence = [
+    ...livenessTexts(rows, isBrief),
+    ...evidenceTexts(rows),
+    ...(isBrief ? [] : evidenceDetails(rows)),
+  ];
+  const sections = [
+    expectedSection(findings, commandOf, page),
+    cuttable(example === undefined ? [] : exampleLines(example, page), 0, 4),
+    hasFigures ? tableSection(document, findings, page) : section([]),
+    section(
+      [],
+      hasFigures ? evidence.map((text) => lines(text).map(style.faint)) : [],
+      2,
+      "counts of checks",
+    ),
+    section(isBrief ? [] : ["", ...campaignLegend(!isComplete, page, !isOfServices(rows))]),
+    section(isBrief ? [] : [...renderRecoveries(rows, page), ...renderCoverage(rows, campaign.seeds, page)]),
+    section(details?.terminalTables(rows, !isBrief, page) ?? []),
+    section(hasFigures ? renderAimedSteps(rows, page) : []),
+    section(cases.filter((text) => !isGap(text)).flatMap(lines)),
+    warningSection(document, page, cases.filter(isGap)),
+    cuttable(renderExpectations(rows, campaign.shard === null, page), 0, 4),
+    cuttable(renderComparison(comparison, page), 0, 4),
+    section(
+      [...unreachedTexts(options, isBrief), ...undeclaredTexts(findings)].flatMap(lines).map(style.notable),
+    ),
+    section(isBrief ? [] : shrinkLines(options, page)),
+  ];
+  const tested = (details?.testedLines(rows) ?? []).flatMap(lines);
+  // The limit holds for one failure. Further failures add to it.
+  const firstLength = Math.ceil(failures.length / Math.max(1, unexpected.length));
+  const lineCountMax = SCREEN.lineCount - OTHER_LINES - firstLength - tested.length;
+  return [...failures, ...screenLines(sections, lineCountMax, page)];
+}
+
+function replayCommandOf(finding: Finding, options: TerminalOptions): string {
+  const plan = [...(options.findingFiles?.values() ?? [])].find(
+    (file) => basename(file) === finding.savedPlan,
+  );
+  return plan === undefined
+    ? findingCommand(finding, fileOf(finding, options), options.invariantFiles)
+    : commandLine(["npx", "cache-sim", "replay", plan]);
+}
+
+function fileOf(finding: Finding, { document, scenarioWord = (file) => file }: TerminalOptions): string {
+  return scenarioWord(scenarioFileOf(document, finding));
+}
+
+/** The command that takes a campaign's findings one step further, after a sentence about it. Empty if there is no finding. */
+export function findingNextLines(options: TerminalOptions, page: Page): string[] {
+  const { document, comparison, findingFiles } = options;
+  const shrink = shrinkLines(options, page).slice(1);
+  if (shrink.length > 0) return shrink;
+  const [first] = groupCompared(comparison).news;
+  const plan = first === undefined ? document.keptPlans[0]?.file : findingFiles?.get(first.id);
+  if (plan !== undefined)
+    return nextLines("To replay the first failure:", keptPlanCommand({ file: plan }), page);
+  const example =
+    first?.finding ?? clearestOf(documentFindings(document).filter(({ isExpected }) => isExpected));
+  if (example === undefined) return [];
+  const text = `To replay ${first === undefined ? "an expected violation" : "the first failure"} (add --open for a diagram):`;
+  return nextLines(text, replayCommandOf(example, options), page);
+}
+
+/** Counts the scenarios of which a campaign that stopped early ran no seed. */
+function unreachedTexts(
+  { document: { rows, stoppedBy }, scenarios = [] }: TerminalOptions,
+  isBrief: boolean,
+): string[] {
+  const reached = new Set(rows.flatMap(({ scenario, tally }) => (tally.seedCount > 0 ? scenario : [])));
+  const all = [...new Set(scenarios)];
+  const left = all.filter((name) => !reached.has(name));
+  if (stoppedBy === null || left.length === 0) return [];
+  const why = stoppedBy === "time" ? "the time budget ran out" : "the search stopped early";
+  const names = isBrief && left.length > 2 ? " (--full names them)" : `: ${left.join(", ")}`;
+  return [`${count(left.length)} of ${counted(all.length, "scenario")} did not run, because ${why}${names}.`];
+}
+
+/** Names the invariants that a user's policy violated without failing, only because its file does not promise them. */
+function undeclaredTexts(findings: readonly Finding[]): string[] {
+  const undeclared = findings.filter(
+    (each) => each.isExpected && isOfPolicyFile(each) && each.violation?.endedBy === undefined,
+  );
+  return [...groupBy(undeclared, ({ policy }) => policy)].map(([policy, own]) => {
+    const names = listed([...new Set(own.map(({ name }) => name))]);
+    return `${subjectName(policy)} violated ${names}. That does not fail the command, because the policy does not guarantee it. To require an invariant, add it to the policy's "promises".`;
+  });
 }
 
 /**
  * Reports how many runs checked liveness. The short runs that search pairs of requests (trials) are excluded, because they have
  * no liveness phase.
  */
-function progressLines(rows: readonly CampaignRow[], { width, style }: Page): string[] {
+function livenessTexts(rows: readonly CampaignRow[], isBrief: boolean): string[] {
   const tallies = rows.filter(({ scenario }) => !isTrialScenario(scenario)).map(({ tally }) => tally);
   const runs = sumOf(tallies, ({ seedCount }) => seedCount);
   const demanded = sumOf(tallies, ({ operations }) => operations.progressRuns ?? 0);
   const kept = sumOf(tallies, ({ operations }) => operations.keptFaultRuns ?? 0);
   if (demanded === 0) return [];
   const lasting =
-    kept === 0
+    kept === 0 || isBrief
       ? ""
       : `; in ${count(kept)} of them, the simulator kept a fault active on machines that are not needed for a quorum`;
-  const text = `Liveness (operations must succeed again) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`;
-  return wrap(text, width).map(style.faint);
+  return [
+    `Liveness (operations must succeed again) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`,
+  ];
 }
 
 const isOfServices = (rows: readonly CampaignRow[]): boolean =>
   rows.every(({ system }) => system !== undefined) &&
   rows.some(({ tally }) => (tally.tested ?? trialCountsOf(tally)) !== undefined);
 
-function tableOf(
+function tableSection(
   { rows, campaign, timings }: CampaignDocument,
   findings: readonly Finding[],
-  isFull: boolean,
   page: Page,
-): string[] {
-  const isSummed = !isFull && new Set(rows.map(({ scenario }) => scenario)).size > SCENARIOS_MAX;
+): Section {
+  const scenarioCount = new Set(rows.map(({ scenario }) => scenario)).size;
+  const isSummed =
+    page.isBrief === true && (scenarioCount > SCENARIOS_MAX || (scenarioCount > 1 && rows.length > ROWS_MAX));
   const timed = rows.map((row, index) => ({ row, busyMs: timings.busyMs[index] ?? 0 }));
   const shown = isSummed ? bySubject(timed) : timed;
   const shape = {
@@ -138,19 +211,21 @@ function tableOf(
       : countSeeds(campaign.seeds),
     isOfServices: isOfServices(rows),
   };
-  const table = createCampaignTable(shape, page, !isFull);
+  const table = createCampaignTable(shape, page);
   const untested = rows.filter(({ tally }) => untestedReasons(tally).length > 0).length;
   const more = `--full has all ${count(rows.length)} rows${untested === 0 ? "" : `, of which ${count(untested)} tested nothing`}`;
-  return [
-    ...table.header(),
-    ...shown.flatMap(({ row, busyMs }) => {
-      const own = findings.filter(
-        ({ scenario, policy }) => policy === row.policy && (isSummed || scenario === row.scenario),
-      );
-      return table.row(row, { busyMs }, own);
-    }),
-    ...(isSummed ? [page.style.faint(more)] : []),
-  ];
+  const items = shown.map(({ row, busyMs }) => {
+    const own = findings.filter(
+      ({ scenario, policy }) => policy === row.policy && (isSummed || scenario === row.scenario),
+    );
+    return table.row(row, { busyMs }, own);
+  });
+  return section(
+    ["", ...table.header()],
+    [...items, ...(isSummed ? [[page.style.faint(more)]] : [])],
+    6,
+    "rows",
+  );
 }
 
 interface TimedRow {
@@ -175,7 +250,13 @@ function bySubject(timed: readonly TimedRow[]): TimedRow[] {
   });
 }
 
-function shrinkCommand(finding: Finding, file: string): string {
+/** Suggests shrinking the first new violation, unless it is as small as it gets. The first line is empty. */
+function shrinkLines(options: TerminalOptions, page: Page): string[] {
+  const finding = groupCompared(options.comparison).news.find(
+    ({ finding: each }) =>
+      each.kind === "violation" && !isTrialScenario(each.scenario) && !each.diagnosis?.shrunk,
+  )?.finding;
+  if (finding === undefined) return [];
   const { seed, name, releases } = finding;
   const flags = [
     ...subjectFlags(finding),
@@ -184,5 +265,6 @@ function shrinkCommand(finding: Finding, file: string): string {
     ...overrideFlags(finding),
     ...releaseFlags(releases),
   ];
-  return commandLine(["npx", "cache-sim", "shrink", file, ...flags, "--invariant", name]);
+  const words = ["npx", "cache-sim", "shrink", fileOf(finding, options), ...flags, "--invariant", name];
+  return ["", ...nextLines("To shrink the first failure:", commandLine(words), page)];
 }

@@ -7,6 +7,7 @@ import type { CampaignRow } from "../../search/ledger.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { mergeTested } from "../../../engine/contract/tested.ts";
 import type { Page } from "../text/page.ts";
+import { type Section, section } from "../text/screen.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 import type { CampaignDocument } from "../../search/document/document.ts";
@@ -72,15 +73,16 @@ function assertionWarnings(rows: readonly CampaignRow[]): string[] {
   return neverHappened(new Set(lists.flat())).map((name) => `Never happened: ${name}`);
 }
 
-export function renderWarnings(document: CampaignDocument, page: Page): string[] {
-  const { width, style } = page;
-  const lines = [...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)].flatMap((text) =>
-    wrap(visible(text), width),
-  );
-  return [
-    ...renderCheckWarnings(document, page),
-    ...(lines.length === 0 ? [] : ["", ...lines.map(style.notable)]),
-  ];
+/** @param gaps further notes on what was not tested */
+export function warningSection(
+  document: CampaignDocument,
+  page: Page,
+  gaps: readonly string[] = [],
+): Section {
+  const texts = [...gaps, ...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)];
+  const head = [...renderCheckWarnings(document, page), ...(texts.length === 0 || page.isBrief ? [] : [""])];
+  const items = texts.map((text) => wrap(visible(text), page.width).map(page.style.notable));
+  return section(head, items, 8, "notes on what was not tested");
 }
 
 /** The `name` part of every coverage feature of the form `kind/name` in these rows. */

@@ -1,5 +1,5 @@
 /**
- * The parts of a run's HTML report that only scripted tests have: the script's timeline, and a chart of the queries to the origin
+ * The parts of a run's HTML report that only scripted tests have: the test's source, its timeline, and a chart of the queries to the origin
  * (the backing data source).
  */
 import type { TraceEvent } from "../../../engine/kernel/trace-sink.ts";
@@ -10,6 +10,20 @@ import { htmlTable } from "./table.ts";
 
 const ROWS_MAX = 40;
 const LANES_MAX = 4;
+
+/** The test that a script belongs to. Its lines are consecutive lines of `file`, without their secrets. */
+export interface TestSource {
+  readonly name: string;
+  readonly file: string;
+  readonly firstLine: number;
+  readonly lines: readonly string[];
+}
+
+export function testSection({ name, file, firstLine, lines }: TestSource): string {
+  const code = lines.map((line, at) => `${String(firstLine + at).padStart(4)}  ${line}`).join("\n");
+  const source = `<p class="quiet">${escapeHtml(file)}</p><pre id="test-source" tabindex="0">${escapeHtml(code)}</pre>`;
+  return `<section class="card" aria-labelledby="test-title"><h2 id="test-title">Test: ${escapeHtml(name)}</h2>${source}</section>`;
+}
 
 export function scriptSection(timeline: readonly TimelineRow[]): string {
   if (timeline.length === 0) return "";

@@ -4,12 +4,14 @@ import type { Data, Operation } from "../../../engine/contract/history.ts";
 import type { KeyCommand } from "../../../engine/contract/key-command.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
+import { MISMATCH } from "../../../engine/shrink/failure.ts";
 import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
 import { bulleted, INDENT, indented, paragraph, wrap } from "../text/wrap.ts";
 import { argumentsText, isPlainCommand, outcomeTexts } from "./command-text.ts";
+import { staleReadIn, staleReadStory } from "./operation-story.ts";
 
 const KEY_LENGTH_MAX = 40;
 const VALUE_LENGTH_MAX = 60;
@@ -26,13 +28,27 @@ export const stepLines = ({ steps = [] }: Violation): string[] =>
  */
 export function renderViolation(violation: Violation, whyExpected: string | null, page: Page): string[] {
   const { style } = page;
-  const key = violation.key === null ? "" : `, key ${visibleAtMost(violation.key, KEY_LENGTH_MAX)}`;
-  const title = `${visible(violation.invariant)}${key}`;
-
+  const { invariant, key } = violation;
+  const shownKey = key === null ? "" : ` key ${visibleAtMost(key, KEY_LENGTH_MAX)}`;
+  // The name of an error begins with a capital letter.
+  const isCheck = !/^[A-Z]/.test(invariant) && invariant !== MISMATCH;
+  const title =
+    page.isBrief === true && isCheck
+      ? `${visible(invariant)} was violated${shownKey && ` for${shownKey}`}`
+      : `${visible(invariant)}${shownKey && `,${shownKey}`}`;
+  const reason = page.isBrief === true ? ` (expected: ${whyExpected})` : `  expected: ${whyExpected}`;
   return [
-    whyExpected === null
-      ? style.bad(`${title}  UNEXPECTED`)
-      : `${style.notable(title)}  ${style.faint(`expected: ${whyExpected}`)}`,
+    whyExpected === null ? style.bad(`${title}  UNEXPECTED`) : style.notable(title) + style.faint(reason),
+    ...counterexampleLines(violation, page),
+  ];
+}
+
+/** Renders what a violation consists of. By default, a stale read is told in three sentences. */
+export function counterexampleLines(violation: Violation, page: Page): string[] {
+  const staleRead = page.isBrief === true ? staleReadIn(violation) : null;
+  if (staleRead !== null)
+    return staleReadStory(staleRead, valueText).flatMap((text) => paragraph(text, page));
+  return [
     ...paragraph(violation.summary, page),
     ...(violation.steps === undefined
       ? indented(operationLines(violation.operations, page), INDENT)
@@ -68,9 +84,11 @@ export function operationLines(operations: readonly Operation[], page: Page): st
     requestText(operation),
     resultText(operation),
   ]);
-  const table = titledLines(["operation", "machine", "ms", "what", "result"], rows, page);
+  const titles = page.isBrief === true ? ["start and end in ms", "request"] : ["ms", "what"];
+  const table = titledLines(["operation", "machine", ...titles, "result"], rows, page);
   const isTooWide =
-    page.width < NARROW && table.slice(1).some(({ length }) => length > page.width - INDENT.length);
+    (page.width < NARROW || page.isBrief === true) &&
+    table.slice(1).some(({ length }) => length > page.width - INDENT.length);
   const lines = isTooWide
     ? rows.flatMap(([id, machine, time = "", what, result]) =>
         wrap(

@@ -6,22 +6,21 @@ import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import type { Page } from "../text/page.ts";
 import { renderReplicaTable, explainedReplicas } from "./replica-table.ts";
+import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
 import { partText } from "./part-text.ts";
 import { describeDecision } from "./render-jump.ts";
 import { describeStory } from "./render-story.ts";
 import { instant } from "../../../engine/text/time-text.ts";
 import { count, counted, percent } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { wrap } from "../text/wrap.ts";
+import { paragraph, wrap } from "../text/wrap.ts";
 import { textDiagram, type TextDiagram } from "./text-diagram.ts";
 
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
-
-interface StepOptions {
-  readonly reporter?: CallReporter | undefined;
-  readonly isFull?: boolean;
-}
+/** The two halves of an explanation are printed separately, so each has its own part of the screen. */
+const STEP_LINES_MAX = 29;
+const CLOSING_LINES = 3;
 
 /** Renders the first half of an explanation: the violation, and the steps that led to it. @param describe formats the tested system's own events */
 export function renderSteps(
@@ -29,40 +28,54 @@ export function renderSteps(
   whyExpected: string | null,
   describe: DescribeEvent,
   page: Page,
-  { reporter, isFull = false }: StepOptions = {},
+  reporter?: CallReporter,
 ): string[] {
   const { violation, callStory } = steps;
-  return [
-    ...renderViolation(shownViolation(violation, steps.plan), whyExpected, page),
-    "",
-    ...(callStory === undefined || reporter === undefined
-      ? [
-          page.style.strong("What led to it, times in ms, with the event that shows it (replay --log all):"),
-          ...storyLines(steps, describe, page, isFull),
-        ]
-      : reporter.renderCallStory(callStory, page, isFull)),
+  const isFull = page.isBrief !== true;
+  const title = `What led to it, times in ms${isFull ? ", with the event that shows it (replay --log all)" : ""}:`;
+  const story =
+    callStory === undefined || reporter === undefined
+      ? [page.style.strong(title), ...storyLines(steps, describe, page)]
+      : reporter.renderCallStory(callStory, page, isFull);
+  const sections = [
+    cuttable(renderViolation(shownViolation(violation, steps.plan), whyExpected, page), 2, 1),
+    cuttable(["", ...story], 2, 12),
   ];
+  return screenLines(sections, STEP_LINES_MAX, page);
 }
 
-/** Renders the second half of an explanation, which depends on reruns. @param printed the steps that `renderSteps` has shown */
+/**
+ * Renders the second half of an explanation, which depends on reruns.
+ * @param printed the steps that `renderSteps` has shown, in `printedCount` lines
+ */
 export function renderReruns(
   explanation: FailureExplanation,
   printed: FailureSteps,
   describe: DescribeEvent,
   page: Page,
-  isFull = false,
+  printedCount = 0,
 ): string[] {
-  const { style } = page;
-  return [
-    ...furtherStepLines(explanation, printed, describe, page, isFull),
-    ...renderReplicaTable(explainedReplicas(explanation), page),
-    "",
-    style.strong("When it was decided: the failure rate if all later random choices are redrawn"),
-    ...noReturnLines(explanation, describe, page),
-    "",
-    style.strong("What it needs"),
-    ...partLines(explanation, page),
+  const { style, isBrief = false } = page;
+  const method = isBrief ? ":" : ": the failure rate if all later random choices are redrawn";
+  const sections = [
+    cuttable(furtherStepLines(explanation, printed, describe, page), 0, 3),
+    section(isBrief ? [] : renderReplicaTable(explainedReplicas(explanation), page)),
+    cuttable(
+      ["", style.strong(`When it was decided${method}`), ...noReturnLines(explanation, describe, page)],
+      3,
+      2,
+    ),
+    cuttable(
+      [
+        ...(isBrief ? [] : [""]),
+        style.strong("What it needs in order to fail:"),
+        ...partLines(explanation, page),
+      ],
+      1,
+      2,
+    ),
   ];
+  return screenLines(sections, SCREEN.lineCount - CLOSING_LINES - printedCount, page);
 }
 
 export function explainProgressText(runsDone: number): string {
@@ -73,7 +86,6 @@ function storyLines(
   { story, plan, incarnations }: FailureSteps,
   describe: DescribeEvent,
   page: Page,
-  isFull: boolean,
 ): string[] {
   const { style, width } = page;
   const { steps, decisive, leftOut } = describeStory(story, plan, describe, incarnations);
@@ -83,7 +95,7 @@ function storyLines(
   const opening = stepLines(labelled, page, textDiagram(decisive, width / 3));
   const folded = steps.length - decisive.length;
   if (folded === 0) return opening;
-  if (!isFull) return [...opening, style.faint(`--full shows ${counted(folded, "more step")}`)];
+  if (page.isBrief === true) return [...opening, style.faint(`--full shows ${counted(folded, "more step")}`)];
   return [
     ...opening,
     "",
@@ -102,12 +114,11 @@ function furtherStepLines(
   printed: FailureSteps,
   describe: DescribeEvent,
   page: Page,
-  isFull: boolean,
 ): string[] {
   if (explanation.callStory !== undefined) return [];
   const shownOf = ({ story, plan, incarnations }: FailureSteps) => {
     const { steps, decisive } = describeStory(story, plan, describe, incarnations);
-    return isFull ? steps.map(({ step, text }) => ({ ...step, text })) : decisive;
+    return page.isBrief === true ? decisive : steps.map(({ step, text }) => ({ ...step, text }));
   };
   const known = new Set(shownOf(printed).map(({ event }) => event));
   const further = shownOf(explanation).filter(({ event }) => !known.has(event));
@@ -117,16 +128,16 @@ function furtherStepLines(
 
 function stepLines(
   steps: readonly { readonly event: number; readonly timeUs: number; readonly text: string }[],
-  { style, width }: Page,
+  { style, width, isBrief = false }: Page,
   { head = "", rows = [], idle = "" }: Partial<TextDiagram> = {},
 ): string[] {
   const numberWidth = String(steps.length).length + 2;
   const timeWidth = Math.max(0, ...steps.map(({ timeUs }) => instant(timeUs).length));
   const eventWidth = Math.max(0, ...steps.map(({ event }) => String(event).length)) + 1;
-  const indent = " ".repeat(numberWidth + timeWidth + eventWidth + 4);
+  const indent = " ".repeat(numberWidth + timeWidth + 2 + (isBrief ? 0 : eventWidth + 2));
   const lines = steps.flatMap(({ event, timeUs, text }, index) => {
     const number = `${index + 1}. `.padStart(numberWidth);
-    const place = `${instant(timeUs).padStart(timeWidth)}  ${`#${event}`.padStart(eventWidth)}  `;
+    const place = `${instant(timeUs).padStart(timeWidth)}  ${isBrief ? "" : `${`#${event}`.padStart(eventWidth)}  `}`;
     const [first = "", ...others] = wrap(visible(text), Math.max(30, width - indent.length - idle.length));
     return [
       number + style.faint(place) + (rows[index] ?? "") + first,
@@ -138,10 +149,11 @@ function stepLines(
 
 function noReturnLines(explanation: FailureExplanation, describe: DescribeEvent, page: Page): string[] {
   const { odds, jump } = explanation.noReturn;
-  const { style, width } = page;
-  const decision = wrap(visible(describeDecision(explanation, describe)), width);
+  const { style, width, isBrief = false } = page;
+  const text = describeDecision(explanation, describe, isBrief);
+  const decision = isBrief ? paragraph(text, page) : wrap(visible(text), width);
   return [
-    ...odds.map((each) => oddsLine(each, odds)),
+    ...(isBrief ? [] : odds.map((each) => oddsLine(each, odds))),
     ...(jump === null ? decision : decision.map(style.notable)),
   ];
 }

@@ -28,6 +28,8 @@ import { hanging, wrapPhrases } from "../text/wrap.ts";
 import { planOperationCount } from "../../../engine/plan/arrivals.ts";
 
 const MACHINES_SHOWN_MAX = 9;
+/** The facts that the default output shows beside the faults. The one about clocks may say that guarantees are waived. */
+const BRIEF_FACTS: ReadonlySet<string> = new Set(["cluster", "clocks"]);
 
 type PlanAndProgress = Pick<RunRecord, "plan" | "progress">;
 type Facts = readonly (readonly [name: string, phrases: readonly string[]])[];
@@ -83,9 +85,10 @@ export function renderPlan(plan: Plan, page: Page, ran?: PlanAndProgress): strin
     ["checked", plan.invariants.join(", ").split(" ")],
     ...(choiceCount > 0 ? [["choices", [`${count(choiceCount)} set in the plan`]] as const] : []),
   ];
+  const shown = page.isBrief === true ? facts.filter(([name]) => BRIEF_FACTS.has(name)) : facts;
   return [
     page.style.strong(visible(runName(plan))),
-    ...facts.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
+    ...shown.flatMap(([name, words]) => factLines(name, wrapPhrases(words, page.width - FACT_WIDTH), page)),
     // Trials inject their own faults, so their plans have none to list.
     ...(plan.trials === undefined
       ? factLines("faults", faultLines((ran?.plan ?? plan).faults, ran?.progress?.kept), page)

@@ -41,6 +41,5 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
         ),
       ),
     ),
-    "",
   ];
 }

@@ -21,17 +21,17 @@ export function describeDecision(
     "noReturn" | "jumpEvent" | "jumpEffect" | "plan" | "callStory" | "incarnations"
   >,
   describe: DescribeEvent,
+  isBrief = false,
 ): string {
   const { noReturn, jumpEvent, plan, callStory } = explained;
   const { odds, jump } = noReturn;
-  if (jump !== null)
-    return jumpText(
-      jump,
+  if (jump !== null) {
+    const where =
       callStory === undefined
-        ? shortIncarnations(atEvent(jumpEvent, plan, describe), explained.incarnations)
-        : atCall(jump, callStory.calls),
-      explained.jumpEffect,
-    );
+        ? shortIncarnations(atEvent(isBrief ? null : jumpEvent, plan, describe), explained.incarnations)
+        : atCall(jump, callStory.calls);
+    return jumpText(jump, where, isBrief, explained.jumpEffect);
+  }
   if (odds.length <= 1)
     return "The run makes no random choices: its operations and faults alone cause the failure.";
   const shares = odds.map(shareOf);
@@ -63,6 +63,7 @@ function atCall({ atUs, decisive }: Jump, calls: readonly Call[]): string {
 function jumpText(
   { atUs, before, after, choices, decisive }: Jump,
   where: string,
+  isBrief: boolean,
   effect?: ChoiceEffect,
 ): string {
   const odds = `The failure rate goes from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
@@ -70,15 +71,13 @@ function jumpText(
     const shown = choices.slice(0, CHOICES_SHOWN_MAX).map(({ identity }) => identity);
     const more = choices.length - shown.length;
     const names = `${shown.join("; ")}${more > 0 ? `; and ${more} more` : ""}`;
-    return `${odds}, with several of the choices of that moment together: ${names}.`;
+    return `${odds}, with several of the choices of that moment together${isBrief ? "" : `: ${names}`}.`;
   }
   const { identity, quantile } = decisive;
   const what = whatIsChosen(decisive);
   const result = effect?.message === undefined ? "" : `Here ${choiceText(effect)}. `;
-  return (
-    `${odds}, with one choice: ${what}${where}. ${result}` +
-    `To try another result, set "${identity}" under "choices" in the plan to a number from 0 to 1; it was ${Math.round(quantile * 1000) / 1000}.`
-  );
+  const advice = `To try another result, set "${identity}" under "choices" in the plan to a number from 0 to 1; it was ${Math.round(quantile * 1000) / 1000}.`;
+  return `${odds}, with one choice: ${what}${where}. ${result}${isBrief ? "" : advice}`.trimEnd();
 }
 
 function shareOf({ failures, runs }: FailureOdds): number {

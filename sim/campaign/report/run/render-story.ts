@@ -101,7 +101,9 @@ function withChangesText(
     .filter(({ isDown }) => !isDown)
     .map(({ copy, variables }) =>
       [
-        ...(copy === undefined ? [] : [`holds ${copy ?? "no copy"}`]),
+        ...(copy === undefined
+          ? []
+          : [`holds ${copy?.replace(/ \((?=[^()]*\)$)/, " (version ") ?? "no copy"}`]),
         ...(variables.length === 0 ? [] : [`has ${variables.join(" ")}`]),
       ].join(" and "),
     );
@@ -227,9 +229,9 @@ function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent):
   };
   switch (kind) {
     case "client.call":
-      return `${String(data["client"])} asks ${machine ?? "nobody, since all are down"}: ${requestText(data as never)} (${activity})`;
+      return `client ${String(data["client"])} asks ${machine ?? "nobody, since all are down"}: ${requestText(data as never)} (${activity})`;
     case "client.return":
-      return `${answerText(step, requests)}${reachedText(step, requests)}`;
+      return `operation ${answerText(step, requests)}${reachedText(step, requests)}`;
     case "net.send":
       return null;
     case "net.deliver":

@@ -17,6 +17,7 @@ import { namedLines } from "../text/columns.ts";
 import { eventsAround, LOG_EVENTS_MAX, mostRelevant, renderEvents } from "./event-log.ts";
 import { faultTimes, waitsForStep } from "./fault-times.ts";
 import type { Page } from "../text/page.ts";
+import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
 import { renderPlan } from "./plan-summary.ts";
 import { amountTexts, count, counted, exactSpan } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
@@ -30,13 +31,14 @@ const FRAMES_SHOWN_MAX = 8;
 const CHOICES_SHOWN_MAX = 10;
 /** How many violations --full prints. A broken run may have thousands. */
 const VIOLATIONS_SHOWN_MAX = 20;
+/** The lines that are kept free for the notes after the report, the verdict and the next command. */
+const CLOSING_LINES = 6;
 
 /**
- * Renders the full output of `replay`. The text is deterministic for a given run.
+ * Renders the output of `replay` before its verdict. The text is deterministic for a given run.
  *
  * @param plainDigest the digest of the same plan run without recording, or null if it was not run that way
  * @param whyExpected returns the reason why a violation is expected, or null if it is a failure
- * @param isFull whether to show more than the first violation
  */
 export function renderReplay(
   replay: Replay,
@@ -44,66 +46,69 @@ export function renderReplay(
   whyExpected: (violation: Violation) => string | null,
   log: LogKind,
   page: Page,
-  isFull = false,
 ): string[] {
   const { outcome, traceHash } = replay;
   const { violations, plan, digest, statistics } = outcome;
-  const { style } = page;
+  const { style, isBrief = false } = page;
   const events = showsKeys(plan) ? replay.events : replay.events.map(withoutKey);
   const ranked = failuresFirst(violations, whyExpected);
-  const shown = ranked.slice(0, isFull ? VIOLATIONS_SHOWN_MAX : 1);
+  const shown = ranked.slice(0, isBrief ? 1 : VIOLATIONS_SHOWN_MAX);
   const [title = "", ...facts] = renderPlan(plan, page, outcome.record);
   const untested = untestedIn(outcome.record) ?? missingEvidence(outcome.evidence)[0] ?? null;
-  return [
-    title,
-    "",
-    ...(plainDigest === null || plainDigest === digest
-      ? []
-      : [style.bad(notTheSame(plainDigest, digest)), ""]),
+  const isSame = plainDigest === null || plainDigest === digest;
+  const total =
     violations.length === 0
       ? style.good("no violation")
-      : style.strong(counted(violations.length, "violation")),
-    ...shown.flatMap((violation) => [
-      "",
-      ...renderViolation(shownViolation(violation, plan), whyExpected(violation), page),
-      ...renderStoryOf(replay, violation, page),
-    ]),
-    ...hiddenLines(ranked.slice(shown.length), isFull, page),
-    ...warningsOf(outcome.record).flatMap((warning) => ["", ...renderWarning(warning, page)]),
-    ...(untested === null ? [] : ["", ...wrap(visible(untested.summary), page.width).map(style.notable)]),
+      : style.strong(counted(violations.length, "violation"));
+  const story = shown.flatMap((violation) => [
     "",
-    ...facts,
-    "",
-    ...namedLines(
-      [["trace hash", traceHash], ["digest", digest], ...statisticsFacts(statistics, plan)],
-      page,
-    ),
-    ...handSetLines(outcome.choices, page),
-    ...waitedLines(replay, page),
-    // For Node.js programs, the explanation of their calls replaces the event log around the violation.
-    ...logLines(
-      { ...replay, events },
-      replay.calls.length > 0 ? undefined : shown[0],
-      plan.cluster.machines,
-      log,
-      page,
-    ),
+    ...renderViolation(shownViolation(violation, plan), whyExpected(violation), page),
+    ...renderStoryOf(replay, violation, page),
+  ]);
+  const details = isBrief ? [] : [["digest", digest], ...statisticsFacts(statistics, plan)];
+  // For Node.js programs, the explanation of their calls replaces the event log around the violation.
+  const logged = replay.calls.length > 0 ? undefined : shown[0];
+  const warnings = warningsOf(outcome.record).map((warning) => ["", ...renderWarning(warning, page)]);
+  const sections = [
+    section([title, ...(isSame ? [] : ["", style.bad(notTheSame(plainDigest, digest))])]),
+    section(isBrief ? [] : ["", total]),
+    cuttable(story, 3, 8),
+    section(isBrief ? [] : hiddenLines(ranked.slice(shown.length), page)),
+    section([], warnings, 4, "warnings"),
+    section(untested === null ? [] : ["", ...wrap(visible(untested.summary), page.width).map(style.notable)]),
+    cuttable(["", ...facts], 2, 2),
+    section([...(isBrief ? [] : [""]), ...namedLines([["trace hash", traceHash], ...details], page)]),
+    section([...handSetLines(outcome.choices, page), ...waitedLines(replay, page)]),
+    section(logLines({ ...replay, events }, logged, plan.cluster.machines, log, page)),
   ];
+  return screenLines(sections, SCREEN.lineCount - CLOSING_LINES, page);
+}
+
+/** The verdict of a replay. @param failureCount the unexpected violations, including crossed bounds */
+export function replayVerdict({ violations }: Replay["outcome"], failureCount: number): string {
+  const more = violations.length > 1 ? " (--full shows more)" : "";
+  if (failureCount > 0) return `FAILED: ${counted(failureCount, "unexpected violation")}${more}.`;
+  if (violations.length > 0)
+    return `No guarantee was violated. The run had ${counted(violations.length, "expected violation")}${more}.`;
+  return "no violation";
 }
 
 /** Counts the violations that are not shown, by invariant. */
-function hiddenLines(hidden: readonly Violation[], isFull: boolean, { style, width }: Page): string[] {
+function hiddenLines(hidden: readonly Violation[], { style, width }: Page): string[] {
   if (hidden.length === 0) return [];
   const counts = countEach(hidden.map(({ invariant }) => invariant));
   const names = [...counts].map(([invariant, number]) => `${invariant} ${count(number)}`).join(", ");
-  const text = `… and ${counted(hidden.length, "more violation")}${isFull ? "" : " (--full shows more)"}: ${names}`;
+  const text = `… and ${counted(hidden.length, "more violation")}: ${names}`;
   return ["", ...wrap(visible(text), width).map(style.faint)];
 }
 
 /** Reports how many of the plan's fixed choices applied. One that never applied is usually misspelled. */
-function handSetLines({ appliedCount, notApplied }: HandSetChoices, { style, width }: Page): string[] {
+function handSetLines(
+  { appliedCount, notApplied }: HandSetChoices,
+  { style, width, isBrief }: Page,
+): string[] {
   const total = appliedCount + notApplied.length;
-  if (total === 0) return [];
+  if (total === 0 || (isBrief === true && notApplied.length === 0)) return [];
   const text = `${count(appliedCount)} of ${counted(total, "hand-set choice")} applied`;
   if (notApplied.length === 0) return [style.faint(text)];
   const shown = notApplied.slice(0, CHOICES_SHOWN_MAX).map((identity) => visible(`"${identity}"`));
@@ -130,7 +135,8 @@ function notTheSame(plainDigest: string, digest: string): string {
 
 /** Renders the plan and the error of a run that could not finish. */
 export function renderFailedReplay(plan: Plan, error: unknown, page: Page): string[] {
-  return [...renderPlan(plan, page), "", ...renderUnfinished(error, page)];
+  const sections = [cuttable(renderPlan(plan, page), 1, 1), section(["", ...renderUnfinished(error, page)])];
+  return screenLines(sections, SCREEN.lineCount, page);
 }
 
 /** Renders the error that ended a run. Its stack is shown only if it may point into the system under test. */

@@ -7,40 +7,63 @@ import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
+import { cuttable, SCREEN, screenLines, section } from "../text/screen.ts";
 import { renderPlan } from "./plan-summary.ts";
 import { amountTexts, count, counted, exactSpan, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { wrap } from "../text/wrap.ts";
 
-/** Renders the result of shrinking. The text is deterministic, because it contains no wall-clock times. */
-export function renderShrunk(shrunk: Shrunk, whyExpected: string | null, page: Page): string[] {
+/** The lines that are kept free for the paths of the written files, and for the next command. */
+const CLOSING_LINES = 5;
+
+/**
+ * Renders the result of shrinking. The text is deterministic, because it contains no wall-clock times.
+ * @param story the calls that explain the failure, if it is one of Node.js programs
+ */
+export function renderShrunk(
+  shrunk: Shrunk,
+  whyExpected: string | null,
+  page: Page,
+  story: readonly string[] = [],
+): string[] {
   const { plan, original, fingerprint, violation, counts, ended } = shrunk;
   const { style, width } = page;
   const [title = "", ...facts] = renderPlan(plan, page);
-  return [
-    title,
-    "",
-    ...renderViolation(shownViolation(violation, plan), whyExpected, page),
-    "",
-    ...facts,
-    "",
-    ...wrap(visible(`Failure preserved: ${fingerprintText(fingerprint)}.`), width),
-    ...sizeLines(original, plan, page),
-    "",
-    ...wrap(countsText(counts), width).map(style.faint),
+  const preserved = wrap(visible(`Failure preserved: ${fingerprintText(fingerprint)}.`), width);
+  const sizes =
+    page.isBrief === true
+      ? wrap(`Shrunk from ${sizeText(original)} to ${sizeText(plan)}.`, width)
+      : [
+          ...preserved,
+          ...sizeLines(original, plan, page),
+          "",
+          ...wrap(countsText(counts), width).map(style.faint),
+        ];
+  const ending =
     ENDED[ended] === null
       ? style.good(plan.trials !== undefined ? RACE : shrunk.isQuick === true ? QUICK : MINIMAL)
-      : style.notable(ENDED[ended]),
+      : style.notable(ENDED[ended]);
+  const sections = [
+    cuttable([title, "", ...renderViolation(shownViolation(violation, plan), whyExpected, page)], 4, 3),
+    cuttable(story, 0, 6),
+    cuttable(["", ...facts], 2, 2),
+    section(["", ...sizes, ending]),
   ];
+  return screenLines(sections, SCREEN.lineCount - CLOSING_LINES, page);
 }
 
-const RACE = "not shrunk: the plan of a trial has only its requests and their setup";
+function sizeText(plan: Shrunk["plan"]): string {
+  const { operations, faults, machines } = planSize(plan);
+  return `${counted(operations, "operation")}, ${counted(faults, "fault")} and ${counted(machines, "machine")}`;
+}
+
+const RACE = "not shrunk: this plan already has only the failing requests and their setup";
 const QUICK = "minimal: no single part can be left out; --thorough also tries to simplify each part";
 const MINIMAL = "minimal: no single part can be left out or made simpler";
 
 const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {
   minimal: null,
-  candidates: "NOT MINIMAL: the budget of candidates is used up; --candidates N raises it",
+  candidates: "NOT MINIMAL: the limit on plans to try was reached; --candidates N raises it",
   time: "NOT MINIMAL: the time budget is used up, so the result may vary; --time-budget raises it",
   interrupted: "NOT MINIMAL: interrupted; this is the best so far",
 };

@@ -79,13 +79,12 @@ export function replayLine(source: string, words: SeedWords): string {
     ...releaseFlags(Object.fromEntries(release)),
     ...(invariant === undefined ? [] : ["--invariant", invariant]),
   ];
-  return policy === undefined || seed === undefined
-    ? commandLine(["npx", "cache-sim", "replay", source, ...flags])
-    : replayCommand(source, { policy, system }, seed, [
-        ...underFlag(under),
-        ...overrideFlags(words),
-        ...flags,
-      ]);
+  const subject = policy === undefined ? [] : subjectFlags({ policy, system });
+  const run =
+    seed === undefined
+      ? []
+      : [...subject, "--seed", String(seed), ...underFlag(under), ...overrideFlags(words)];
+  return commandLine(["npx", "cache-sim", "replay", source, ...run, ...flags]);
 }
 
 /** The command that verifies the finding with this id, or all findings. @param plan any finding's saved plan file */

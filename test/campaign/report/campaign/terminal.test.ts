@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { renderCampaign } from "../../../../sim/campaign/report/campaign/terminal.ts";
+import { findingNextLines, renderCampaign } from "../../../../sim/campaign/report/campaign/terminal.ts";
 import { plainStyle } from "../../../../sim/campaign/report/text/style.ts";
 import { compareWith } from "../../../../sim/campaign/search/document/baseline.ts";
 import type { CampaignDocument, DocumentRow } from "../../../../sim/campaign/search/document/document.ts";
@@ -48,7 +48,12 @@ function row(
 const lostWrite = [operation("c1#1", "set", "v", 1_000_000), operation("c1#2", "get", null, 9_000_000)];
 const lost = problem("acknowledged-writes-survive", lostWrite);
 
-function report(rows: readonly DocumentRow[], isFull = false): string {
+function report(
+  rows: readonly DocumentRow[],
+  isFull = false,
+  changed: Partial<CampaignDocument> = {},
+  scenarios: string[] = [],
+): string {
   const document: CampaignDocument = {
     kind: "cache-sim campaign",
     version: 1,
@@ -59,14 +64,18 @@ function report(rows: readonly DocumentRow[], isFull = false): string {
     keptPlans: [],
     rows,
     timings: { workers: 1, elapsedMs: 1, busyMs: [] },
+    ...changed,
   };
-  const options = { document, comparison: compareWith(document, null), isFull };
-  return renderCampaign(options, { width: 120, style: plainStyle }).join("\n");
+  const options = { document, comparison: compareWith(document, null), scenarios };
+  const page = { width: 100, style: plainStyle, isBrief: !isFull };
+  return [...renderCampaign(options, page), ...(isFull ? [] : findingNextLines(options, page))].join("\n");
 }
 
 test("a terminal report begins with unexpected problems, and ends with the shrink command", () => {
   const text = report([row("naive", [lost]), row("abd", [problem("linearizable", lostWrite, 9)])]);
-  expect(text).toMatch(/^\n1 UNEXPECTED problem\n\nstormy, abd: linearizable {2}4 of 20 seeds, first 9\n/);
+  expect(text).toMatch(
+    /^\n1 UNEXPECTED problem\n\nstormy, abd: linearizable violated in 4 of 20 seeds \(first: seed 9\)\n/,
+  );
   expect(text).toMatch(
     /\n {2}npx cache-sim shrink stormy.yaml --policy abd --seed 9 --invariant linearizable$/,
   );
@@ -75,7 +84,7 @@ test("a terminal report begins with unexpected problems, and ends with the shrin
 test("a terminal report shows the shortest expected counterexample, and with --full a command for each", () => {
   const rows = [row("naive", [problem("audit-complete", [], 1), lost])];
   expect(report(rows)).toMatch(
-    /survive broke\.\n.*\n {2}c1#1 .*\n {2}c1#2 .*\n {2}npx cache-sim replay .* --seed 3\n/,
+    /survive broke\.\n.*\n {2}c1#1 .*\n {2}c1#2 .*\n[^]*\n {2}npx cache-sim replay .* --seed 3$/,
   );
   expect(report(rows).match(/cache-sim replay/g)).toHaveLength(1);
   expect(report(rows, true).match(/cache-sim replay/g)).toHaveLength(2);
@@ -92,10 +101,37 @@ test("a terminal report sums many scenarios per policy, unless --full is given",
     { ...idle, tally: { ...idle.tally, untested: [skipped] } },
   ];
   const text = report(rows);
-  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +acknowledged-writes-survive in 32 seeds$/m);
+  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +no guarantee was violated$/m);
   expect(text).toMatch(
     /^9 scenarios +abd +180 .* clean\n--full has all 17 rows, of which 1 tested nothing$/m,
   );
   expect(report(rows, true).match(/^(?:s\d|idle) +(?:naive|abd) +20 /gm)).toHaveLength(17);
-  expect(report(rows.slice(0, -1))).toMatch(/^s7 +abd +20 /m);
+  expect(report(rows.slice(0, 12))).toMatch(/^s5 +abd +20 /m);
+});
+
+test("a terminal report with 60 expected violations fits the screen, and counts those that it cuts", () => {
+  const rows = Array.from({ length: 60 }, (_, at) => row("naive", [problem(`rule-${at}`, [], at)], `s${at}`));
+  const lines = report(rows).split("\n");
+  expect(lines.length).toBeLessThanOrEqual(34);
+  expect(lines.filter(({ length }) => length > 100)).toEqual([]);
+  const shownCount = lines.filter((line) => line.includes(" violated in ")).length;
+  expect(lines).toContain(`  (${60 - shownCount} more expected violations with --full)`);
+  expect(report(rows, true).match(/ violated in /g)).toHaveLength(60);
+});
+
+test("a terminal report counts the scenarios that its time budget never reached, and --full names them", () => {
+  const stopped = { stoppedBy: "time", isComplete: false } as const;
+  const scenarios = ["stormy", "a", "b", "c", "a"];
+  expect(report([row("abd", [])], false, stopped, scenarios)).toContain(
+    "3 of 4 scenarios did not run, because the time budget ran out (--full names them).",
+  );
+  expect(report([row("abd", [])], true, stopped, scenarios)).toContain("the time budget ran out: a, b, c.");
+  expect(report([row("abd", [])], false, {}, ["stormy"])).not.toContain("did not run");
+});
+
+test("a terminal report names an invariant that a policy file violates but does not promise", () => {
+  expect(report([row("./mine.ts", [lost])])).toMatch(
+    /^mine.ts violated acknowledged-writes-survive\. [^]*"promises"/m,
+  );
+  expect(report([row("naive", [lost])])).not.toContain("promises");
 });

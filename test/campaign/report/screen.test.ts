@@ -1,0 +1,82 @@
+import { expect, test } from "vitest";
+import { renderViolation } from "../../../sim/campaign/report/run/certificate.ts";
+import { screenLines, section } from "../../../sim/campaign/report/text/screen.ts";
+import { plainStyle } from "../../../sim/campaign/report/text/style.ts";
+import type { Operation } from "../../../sim/engine/contract/history.ts";
+
+const full = { width: 100, style: plainStyle };
+const brief = { ...full, isBrief: true };
+const items = (count: number): string[][] => Array.from({ length: count }, (_, at) => [`item ${at}`]);
+
+test("a screen cuts the longest list, counts what it cut, and keeps every head", () => {
+  const sections = [
+    section(["long"], items(5000), 1, "rows"),
+    section(["short"], items(2)),
+    section(["verdict"]),
+  ];
+  expect(screenLines(sections, 9, brief)).toEqual([
+    ...["long", "item 0", "item 1", "item 2", "  (4,997 more rows with --full)"],
+    ...["short", "item 0", "item 1", "verdict"],
+  ]);
+  expect(screenLines(sections, 9, full)).toHaveLength(5005);
+});
+
+test("a screen wraps a wide line, but leaves a command whole", () => {
+  const command = `  npx cache-sim replay ${"folder/".repeat(20)}a.plan.json`;
+  const lines = screenLines([section([`  ${"word ".repeat(30)}end`, command])], 40, brief);
+  expect(lines).toEqual([`  ${"word ".repeat(19).trim()}`, `    ${"word ".repeat(11)}end`, command]);
+});
+
+function operation(kind: "get" | "set", value: string, callMs: number, returnMs: number): Operation {
+  const times = { callUs: callMs * 1000, returnUs: returnMs * 1000, deadlineUs: 1e9 };
+  const id = `c1#${callMs}`;
+  return {
+    id,
+    client: "c1",
+    machine: "n1",
+    kind,
+    key: "k",
+    value,
+    ttlMs: null,
+    ...times,
+    result: "ok",
+    error: null,
+  };
+}
+
+function told(operations: readonly Operation[]): string[] {
+  const violation = { invariant: "linearizable", key: "k", summary: "The summary.", operations, notes: [] };
+  return renderViolation(violation, null, brief);
+}
+
+test("a stale read is told in three sentences", () => {
+  expect(
+    told([operation("set", "a", 0, 1), operation("set", "b", 2, 3), operation("get", "a", 4, 5)]),
+  ).toEqual([
+    "linearizable was violated for key k  UNEXPECTED",
+    '  At 1.000 ms, node n1 acknowledges set k = "a".',
+    '  At 3.000 ms, node n1 acknowledges set k = "b".',
+    '  At 5.000 ms, node n1 responds to a later get k with "a", the overwritten value.',
+  ]);
+});
+
+test.each([
+  [
+    "the writes overlap",
+    [operation("set", "a", 0, 3), operation("set", "b", 2, 3), operation("get", "a", 4, 5)],
+  ],
+  [
+    "the read overlaps the second write",
+    [operation("set", "a", 0, 1), operation("set", "b", 2, 5), operation("get", "a", 4, 6)],
+  ],
+  [
+    "the second write failed",
+    [
+      operation("set", "a", 0, 1),
+      { ...operation("set", "b", 2, 3), result: "fail" as const },
+      operation("get", "a", 4, 5),
+    ],
+  ],
+])("a value is not called overwritten if %s", (_, operations) => {
+  expect(told(operations)[1]).toBe("  The summary.");
+});

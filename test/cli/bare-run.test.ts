@@ -1,0 +1,19 @@
+import { expect, test } from "vitest";
+import { bareRunLines } from "../../sim/cli/commands/bare-run.ts";
+import type { FileJob } from "../../sim/cli/commands/campaign-jobs.ts";
+import type { RunFlags } from "../../sim/cli/routes/run.ts";
+
+const flags = { seeds: { first: 1, last: 20 } } as RunFlags;
+
+test("a bare run of the built-in scenarios says how many runs it makes, and how to run less", () => {
+  const jobs = Array.from({ length: 600 }, (_, at) => ({
+    file: `${at % 150}.yaml`,
+    scenario: { isShipped: true },
+  }));
+  expect(bareRunLines(jobs as FileJob[], flags, 2)).toEqual([
+    expect.stringMatching(
+      /^Running the 150 built-in scenarios: 12,000 runs, in about \d+ minutes on 2 cores/,
+    ),
+    expect.stringContaining("--tag core"),
+  ]);
+});
