@@ -73,7 +73,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
   const hasFigures = !(isBrief && unexpected.length > 0 && isOfServices(rows) && isOneSubject);
   const failures = [
     ...renderFailures(unexpected, commandOf, page),
-    ...(saved !== undefined && hasFigures
+    ...(saved !== undefined
       ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`]
       : []),
   ];
