@@ -115,7 +115,6 @@ function addShopTest(folder: string, page: string): void {
 /** Adds the reader's own files, which a page describes but does not list. */
 function addReaderFiles(folder: string, page: string): void {
   if (page === "README.md" || page === "docs/simulator/reports.md") addBackend(folder);
-  if (page === "README.md") cpSync(join(root, "examples/lease"), join(folder, "lease"), { recursive: true });
   if (page === "docs/simulator/test-runners.md") addShopTest(folder, page);
   const service = join(root, "test/docs/projects", basename(page, ".md"));
   if (page.startsWith("docs/simulator/") && existsSync(service)) {
@@ -177,6 +176,16 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
   expect.soft(wrong, `the page shows lines that are not in this output:\n${stdout}`).toEqual([]);
 }
 
+/** These pages show the whole output of our commands, except for the progress lines and notes on stderr. */
+const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md"]);
+
+function expectWhole(lines: readonly string[], { stdout }: Ended): void {
+  const printed = stdout.trimEnd().split("\n");
+  expect.soft(lines.map(comparable)).toEqual(printed.map(comparable).filter((line) => line !== ""));
+  expect.soft(printed.length, stdout).toBeLessThanOrEqual(40);
+  expect.soft(printed.filter(({ length }) => length > 100)).toEqual([]);
+}
+
 /** The programs of a page are one, in its order. Where it says what a line gives, that is checked. */
 function programOf(steps: readonly Step[]): string {
   // What imports its neighbours is a part of this repository; tests are run where they are quoted from.
@@ -228,7 +237,9 @@ describe.each(pages)("the documentation page %s", (page) => {
         last = await paste(step.text, cwd, columns, steps[index + 1]?.kind === "output");
       else if (step.kind === "output" && last !== "real") {
         if (last === null) throw new Error(`no command prints what the page shows: ${step.lines[0]}`);
-        expectShown(step.lines, last);
+        const command = steps[index - 1];
+        const isOurs = command?.kind === "command" && command.text.startsWith("npx cache-sim");
+        (isOurs && SHOWS_WHOLE_OUTPUT.has(page) ? expectWhole : expectShown)(step.lines, last);
       }
     }
   });
