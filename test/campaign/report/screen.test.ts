@@ -15,8 +15,15 @@ test("a screen cuts the longest list, counts what it cut, and keeps every head",
     section(["verdict"]),
   ];
   expect(screenLines(sections, 9, brief)).toEqual([
-    ...["long", "item 0", "item 1", "item 2", "  (4,997 more rows with --full)"],
-    ...["short", "item 0", "item 1", "verdict"],
+    "long",
+    "item 0",
+    "item 1",
+    "item 2",
+    "  (4,997 more rows with --full)",
+    "short",
+    "item 0",
+    "item 1",
+    "verdict",
   ]);
   expect(screenLines(sections, 9, full)).toHaveLength(5005);
 });

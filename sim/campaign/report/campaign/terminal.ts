@@ -73,9 +73,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
   const hasFigures = !(isBrief && unexpected.length > 0 && isOfServices(rows) && isOneSubject);
   const failures = [
     ...renderFailures(unexpected, commandOf, page),
-    ...(saved !== undefined
-      ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`]
-      : []),
+    ...(saved !== undefined ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`] : []),
   ];
   const example = isBrief && unexpected.length === 0 ? clearestOf(findings) : undefined;
   const lines = (text: string): string[] => wrap(visible(text), page.width);
