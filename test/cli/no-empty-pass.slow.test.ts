@@ -67,7 +67,7 @@ test("run fails with a reason for each service that never serves a request, and 
     sound: { CALLS: "http://telemetry.example/" },
   });
   const outputs = ["--output", "json=report.json", "--output", "junit=junit.xml"];
-  const { code, stdout, stderr } = await cli(["run", ...WORDS, "--seed", "1", ...outputs], { cwd });
+  const { code, stdout, stderr } = await cli(["run", ...WORDS, "--seed", "1", "--full", ...outputs], { cwd });
   expect(code, stderr).toBe(1);
   const { findings = [] } = JSON.parse(readFileSync(join(cwd, "report.json"), "utf8")) as CampaignDocument;
   const untested = findings
