@@ -1,5 +1,6 @@
 /** Alternative client protocols: deleting by clearing a namespace, deleting by flushing, and batch calls. */
 import type { Clock } from "@phyxius/clock";
+import { memoized } from "../../engine/kernel/collections.ts";
 import { type Cache, DEFAULT_LIMITS, type KeyedOperations } from "../../../src/index.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
@@ -53,13 +54,10 @@ export function createGroupedPerformer(
   const parts = new Map<string, KeyedOperations>();
 
   function partOf(key: string): KeyedOperations {
-    let known = parts.get(key);
-    if (known === undefined) {
+    return memoized(parts, key, () => {
       const part = cache.namespace(groupOf(key));
-      known = { ...part, delete: (_key, options) => part.clear(options) };
-      parts.set(key, known);
-    }
-    return known;
+      return { ...part, delete: (_key, options) => part.clear(options) };
+    });
   }
 
   return (request) => perform(partOf(request.key), clock, request);

@@ -30,46 +30,38 @@ export interface SeenNode {
 }
 
 /** A global view of all nodes in a run, which no single node has. */
-export interface ClusterView {
-  readonly nodes: Map<string, SeenNode>;
+export class ClusterView {
+  readonly nodes = new Map<string, SeenNode>();
   /** The newest quorum-acknowledged record of each key, with the simulated time and epoch of its acknowledgement. */
-  readonly confirmed: Map<
+  readonly confirmed = new Map<
     string,
     { readonly record: CacheRecord; readonly atUs: number; readonly epoch?: number | undefined }
-  >;
+  >();
   /** The newest record of each key whose write was acknowledged to a client. */
-  readonly acknowledged: Map<string, CacheRecord>;
+  readonly acknowledged = new Map<string, CacheRecord>();
   /** The epoch in which the write of each record in `acknowledged` began. */
-  readonly acknowledgedSince: Map<string, number>;
+  readonly acknowledgedSince = new Map<string, number>();
   /** The epoch of the latest flush that any node has applied, or 0 if there was none. */
-  flushedIn: number;
+  flushedIn = 0;
   /** All quorum-acknowledged records, keyed by version and key. */
-  readonly written: Map<string, CacheRecord>;
+  readonly written = new Map<string, CacheRecord>();
   /** The order in which records first appeared on any node, keyed by version and key. */
-  readonly firstHeld: Map<string, number>;
+  readonly firstHeld = new Map<string, number>();
   /** For each key, the highest version counter of a record that any node dropped. */
-  readonly dropped: Map<string, number>;
+  readonly dropped = new Map<string, number>();
   /** Whether the plan lets nodes lose records without that being noted in `dropped`, for example through a flush or a damaged log. */
   readonly mayDropUnseen: () => boolean;
-}
 
-export const createView = (plan?: Plan): ClusterView => ({
-  nodes: new Map(),
-  confirmed: new Map(),
-  acknowledged: new Map(),
-  acknowledgedSince: new Map(),
-  flushedIn: 0,
-  written: new Map(),
-  firstHeld: new Map(),
-  dropped: new Map(),
-  mayDropUnseen: () => plan !== undefined && mayDropUnseen(plan),
-});
+  constructor(plan?: Plan) {
+    this.mayDropUnseen = () => plan !== undefined && mayDropUnseen(plan);
+  }
+}
 
 function mayDropUnseen(plan: Plan): boolean {
   return mayFlush(plan) || mayHaveSpoiledLog(plan) || (plan.releases ?? plan.overBudget) !== undefined;
 }
 
-export const viewOf = sharedInRun(createView);
+export const viewOf = sharedInRun((plan) => new ClusterView(plan));
 
 /** For each machine, the epoch in which its last incarnation ended and the number of the disk that it used. */
 const lastIncarnationsOf = sharedInRun(

@@ -1,4 +1,5 @@
 /** The script and its memory outlive a crash of a node, so its listeners are registered again with each new incarnation. */
+import { ignoringErrors } from "../../engine/kernel/try-or.ts";
 import type { Cache } from "../../../src/index.ts";
 import type { ChangeListener } from "../../../src/operations/follow-changes.ts";
 import type { CacheRun } from "./cache-run.ts";
@@ -65,11 +66,8 @@ export class NodeListeners {
  */
 export function followingChanges(listener: ChangeListener): Registration {
   function reportGap(): void {
-    try {
-      listener(null);
-    } catch {
-      // Ignore the listener's error, as the cache itself does.
-    }
+    // Ignore the listener's error, as the cache itself does.
+    ignoringErrors(() => listener(null));
   }
   return {
     identity: listener,

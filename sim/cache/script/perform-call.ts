@@ -1,4 +1,5 @@
 /** Performs a call of the cache's API, and records it as commands of the specification. */
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import { CacheError, type Loaded, type Lock, type LockOptions, type Lookup } from "../../../src/index.ts";
 import type { Swap } from "../../../src/base/results.ts";
 import type { Entry, EntryChange } from "../../../src/operations/keyed-operations.ts";
@@ -44,11 +45,7 @@ export function dataOf(value: unknown): Data {
 }
 
 function jsonOf(value: unknown, replacer?: (name: string, part: unknown) => unknown): string {
-  try {
-    return JSON.stringify(value, replacer) ?? "null";
-  } catch {
-    return "null";
-  }
+  return tryOr(() => JSON.stringify(value, replacer) ?? "null", "null");
 }
 
 /** Serializes a value so that the checks can compare it. With a custom serializer, values may contain bigints, maps and sets. */

@@ -22,6 +22,7 @@ import { homedir } from "node:os";
 import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { deserialize, serialize } from "node:v8";
+import { ignoringErrors } from "../kernel/try-or.ts";
 import { CACHE_VARIABLE, TEMPORARY_FOLDER } from "./disk-cache-settings.ts";
 import { packageFile } from "./package-files.ts";
 import { makeFolder } from "./write-file.ts";
@@ -126,11 +127,8 @@ export function readEntry(key: EntryKey, options: EntryOptions = {}): unknown {
 }
 
 function markAsUsed(path: string): void {
-  try {
-    utimesSync(path, performance.timeOrigin / 1000, performance.timeOrigin / 1000);
-  } catch {
-    // Ignore the error: the entry is still usable on a read-only disk.
-  }
+  // Ignore the error: the entry is still usable on a read-only disk.
+  ignoringErrors(() => utimesSync(path, performance.timeOrigin / 1000, performance.timeOrigin / 1000));
 }
 
 /** Stores an entry, or does nothing if no folder is writable. The value must be one that `structuredClone` can copy. */

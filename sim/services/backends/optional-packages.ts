@@ -1,5 +1,6 @@
 /** Packages that only some backends need, and that users install themselves. */
 import { createRequire } from "node:module";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import { projectFiles } from "../nodejs/program/resolve/module-files.ts";
 import { packageAround } from "../nodejs/program/resolve/packages.ts";
 import { BackendError } from "./backend-error.ts";
@@ -51,11 +52,7 @@ export function findPackage(wanted: string, from: string): string | null {
 const nameOf = (wanted: string): string => wanted.replace(/(?<=.)@.*/, "");
 
 function copiesOf(wanted: string, from: string): string[] {
-  return [hostPath(from), import.meta.url].flatMap((place) => {
-    try {
-      return simulatedPath(createRequire(place).resolve(nameOf(wanted)));
-    } catch {
-      return [];
-    }
-  });
+  return [hostPath(from), import.meta.url].flatMap((place) =>
+    tryOr(() => simulatedPath(createRequire(place).resolve(nameOf(wanted))), []),
+  );
 }

@@ -1,5 +1,6 @@
 /** The draft is `init`'s current model of the user's system. It is built from the project's files and corrected after each boot. */
 import { statSync } from "node:fs";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import { readEnvFile } from "../../engine/files/env-file.ts";
 import { filterFields } from "../workloads/openapi/json.ts";
 import type { Question } from "./questions.ts";
@@ -133,11 +134,7 @@ export const isFixed = ({ fixed = {}, computed = [] }: App, name: string): boole
   name in fixed || computed.includes(name);
 
 export function isFile(path: string): boolean {
-  try {
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
+  return tryOr(() => statSync(path).isFile(), false);
 }
 
 /** Returns `path` relative to `root`, in the form that machine files use: `./src/server.ts`. */

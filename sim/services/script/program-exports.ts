@@ -1,5 +1,6 @@
 /** Finds and calls a program's exports. Values are serialized between the script and the program, so they share no objects. */
 import { deserialize, serialize } from "node:v8";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import { didYouMean } from "../../engine/text/suggest.ts";
 
 /** The outcome of using an export. A `mistake` is an error in the script itself, which would fail in every run. */
@@ -72,11 +73,7 @@ export async function useExport(
 export const firstLineOf = (error: unknown): string => (error as Error).message.replace(/\n.*/s, " ...");
 
 function canBeCloned(value: unknown): boolean {
-  try {
-    return serialize(value).length > 0;
-  } catch {
-    return false;
-  }
+  return tryOr(() => serialize(value).length > 0, false);
 }
 
 /** Serializes an error's name and properties, such as `code`, separately, since cloning keeps only its message, stack and cause. */

@@ -1,6 +1,7 @@
 /** The interface that `watch-effects.ts` uses for each kind of data store, and helpers that the implementations share. */
 import { isUtf8 } from "node:buffer";
 import { createHash } from "node:crypto";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Effect } from "./effect.ts";
 import { numberIfExact } from "./numbers.ts";
@@ -163,11 +164,7 @@ export function parseExactly(json: string): Data {
 export function jsonOrText(text: string): Data {
   // Parse only text that clearly is JSON, because an id such as `12e45` is also a valid JSON number.
   if (!/^\s*[[{"]|^(?:true|false|null|-?\d+(?:\.\d+)?)\s*$/.test(text)) return text;
-  try {
-    return parseExactly(text);
-  } catch {
-    return text;
-  }
+  return tryOr(() => parseExactly(text), text);
 }
 
 /** Converts bytes for display: JSON is parsed, other text is kept, and binary data becomes a hash. */

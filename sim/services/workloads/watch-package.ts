@@ -1,4 +1,5 @@
 /** Instruments a simulated program's packages to discover its API. This is never active while a plan runs. */
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import type { ModuleClass } from "../nodejs/program/common-modules.ts";
 import type { Modules } from "../nodejs/program/module-access.ts";
 import { findModule, usualSearch, type Way } from "../nodejs/program/resolve/resolve.ts";
@@ -42,13 +43,8 @@ export function watchPackage(
   specifier: string,
   patch: (exports: unknown) => void,
 ): Promise<unknown> | undefined {
-  function pathOf(way: Way): string | null {
-    try {
-      return findModule(specifier, usualSearch(file, way));
-    } catch {
-      return null;
-    }
-  }
+  const pathOf = (way: Way): string | null =>
+    tryOr(() => findModule(specifier, usualSearch(file, way)), null);
   const [imported, required] = [pathOf("import"), pathOf("require")];
   const Module = modules.builtIn("module") as ModuleClass;
   const loads = [

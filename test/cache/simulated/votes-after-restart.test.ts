@@ -1,6 +1,6 @@
 import { createSystemClock } from "@phyxius/clock";
 import { expect, test } from "vitest";
-import { createView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
+import { ClusterView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import { votesTooEarly } from "../../../sim/cache/monitors/missed-write.ts";
 import type { CacheRecord } from "../../../src/index.ts";
 
@@ -30,11 +30,10 @@ test.each([
   "a node that lost its memory and votes $name is reported: $isTooEarly",
   ({ held, emptiedUs, isTooEarly }) => {
     const nodes = [replica("n1", RECORD), replica("n2", RECORD), replica("n3", held, emptiedUs)];
-    const view = {
-      ...createView(),
+    const view = Object.assign(new ClusterView(), {
       nodes: new Map(nodes.map((node) => [node.id, node])),
       confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
-    };
+    });
     expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
   },
 );
@@ -49,11 +48,10 @@ test.each([
     const voteOn = () => ({ epoch: 2, owners, record: null, forgotten: 0 });
     const emptied = { ...replica("n3", null, 20), insights: [{ voteOn }] };
     const nodes = [replica("n1", RECORD), replica("n2", RECORD), emptied, replica("n4", null)];
-    const view = {
-      ...createView(),
+    const view = Object.assign(new ClusterView(), {
       nodes: new Map(nodes.map((node) => [node.id, node])),
       confirmed: new Map([["k", { record: RECORD, atUs: 10 }]]),
-    };
+    });
     expect(votesTooEarly(view, "k") !== null).toBe(isTooEarly);
   },
 );

@@ -1,7 +1,7 @@
 import { createSystemClock, type Clock } from "@phyxius/clock";
 import { Map as Records } from "immutable";
 import { describe, expect, test } from "vitest";
-import { type ClusterView, createView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
+import { ClusterView, type SeenNode } from "../../../sim/cache/monitors/cluster-view.ts";
 import { createComparisonWatch } from "../../../sim/cache/monitors/comparisons.ts";
 import { createForgettingWatch, forgottenTooEarly } from "../../../sim/cache/monitors/forgetting.ts";
 import { missedRead, missedWrite, tooFarAhead } from "../../../sim/cache/monitors/missed-write.ts";
@@ -37,11 +37,10 @@ function replica(
 }
 
 function viewOf(nodes: readonly SeenNode[], newest?: CacheRecord, atUs = 0): ClusterView {
-  return {
-    ...createView(),
+  return Object.assign(new ClusterView(), {
     nodes: new Map(nodes.map((each) => [each.id, each])),
     confirmed: new Map(newest && [[newest.key, { record: newest, atUs }]]),
-  };
+  });
 }
 
 describe("the monitor for acknowledged writes that a read could miss", () => {
@@ -174,7 +173,7 @@ describe("the write order monitor", () => {
   ])(
     "lets a loaded value overwrite a write made in epoch %d only if the cache was flushed after that write",
     (epoch, problem) => {
-      const [view, written] = [{ ...viewOf([]), flushedIn: 1001 }, record(3)];
+      const [view, written] = [Object.assign(viewOf([]), { flushedIn: 1001 }), record(3)];
       const order = createWriteOrder(view, times, () => epoch);
       order.began("n1@1#3", KEY);
       order.confirmed(written);

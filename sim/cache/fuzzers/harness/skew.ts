@@ -15,14 +15,20 @@ export function delayIncoming(node: string, byMs: number, only?: string): Connec
   });
 }
 
-export function delayOutgoing(node: string, byMs: number): Connect {
+/** Returns a transport wrapper that delays each outgoing message by `delayMs(sender)`, or sends it at once if that is 0. */
+export function delaying(delayMs: (sender: string) => number): Connect {
   return (transport, clock) => ({
     ...transport,
     send(to, frame) {
-      if (transport.self !== node) transport.send(to, frame);
-      else void clock.sleep(ms(byMs)).then(() => transport.send(to, frame));
+      const lateMs = delayMs(transport.self);
+      if (lateMs === 0) transport.send(to, frame);
+      else void clock.sleep(ms(lateMs)).then(() => transport.send(to, frame));
     },
   });
+}
+
+export function delayOutgoing(node: string, byMs: number): Connect {
+  return delaying((sender) => (sender === node ? byMs : 0));
 }
 
 /** The offset of one clock from another. Changing the fields steps the clock. */

@@ -2,14 +2,13 @@
  * A node's reads of generations, the records that say whether a namespace was cleared or a tag deleted, are delayed. This must
  * not bring back old values or extend TTLs.
  */
-import { ms } from "@phyxius/clock";
 import { type Cache, createInMemoryNetwork, type KeyedOperations } from "../../../../src/index.ts";
 import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
 import { createVirtualTime } from "../harness/virtual-time.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, POLICIES } from "../harness/timed-cluster.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import type { Connect } from "../harness/test-cluster.ts";
+import { delaying } from "../harness/skew.ts";
 import { hooksWithFiles, withLoneCache } from "../harness/lone-cache.ts";
 import { mustBe } from "../harness/checks.ts";
 
@@ -18,18 +17,6 @@ const DELAYS_MS = [0, 0, 10, 40, 40];
 const CALLS = 8;
 const LOOK_MS = 10;
 const LOOKS = 10;
-
-/** Returns a transport wrapper that delays each outgoing message by `delayMs()`. */
-function delaying(delayMs: () => number): Connect {
-  return (transport, clock) => ({
-    ...transport,
-    send(to, frame) {
-      const lateMs = delayMs();
-      if (lateMs === 0) transport.send(to, frame);
-      else void clock.sleep(ms(lateMs)).then(() => transport.send(to, frame));
-    },
-  });
-}
 
 /** Writes from before a clear finish in random order, while their node writes a new value to the namespace. */
 export function checkLateWritesAfterClear(pick: RandomInt): Promise<string | null> {

@@ -1,4 +1,5 @@
 /** Chooses where a fuzzer keeps its keys. The root, a new namespace and a cleared namespace each use different code paths. */
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Cache, KeyedOperations, Namespace } from "../../../../src/index.ts";
 import { API_NAMESPACE } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
@@ -27,11 +28,7 @@ export const NO_NAMESPACE: Place = { text: "no namespace", name: undefined, at: 
 
 export function namespaceOf(name: string): NamedPlace {
   const parts = new Map<Cache, Namespace>();
-  function at(cache: Cache): Namespace {
-    const part = parts.get(cache) ?? cache.namespace(name);
-    parts.set(cache, part);
-    return part;
-  }
+  const at = (cache: Cache): Namespace => memoized(parts, cache, () => cache.namespace(name));
   return { text: `the namespace "${name}"`, name, at };
 }
 

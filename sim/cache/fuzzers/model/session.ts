@@ -1,5 +1,6 @@
 /** The state that all steps of a model test share. */
 import type { Clock } from "@phyxius/clock";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Cache, KeyedOperations } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -79,9 +80,7 @@ export function drawNode(session: Session, draw: Draw): Cache {
 /** Returns the node's view of the keys under test: the test's namespace if it has one, or else the cache itself. */
 export function partOf({ world: { namespace }, namespaces }: Session, cache: Cache): KeyedOperations {
   if (namespace === undefined) return cache;
-  const part = namespaces.get(cache) ?? cache.namespace(namespace);
-  namespaces.set(cache, part);
-  return part;
+  return memoized(namespaces, cache, () => cache.namespace(namespace));
 }
 
 /** Polls until `problemNow` returns null. Throws its last description after `PATIENCE_MS`. */

@@ -22,16 +22,7 @@ import { type Letter, NearLink } from "./near-links.ts";
 export const READER = "a";
 export const NODES = [READER, "b", "c", "d"];
 
-export interface NearSettings {
-  readonly replication: number;
-  readonly acknowledgedBy: number;
-  readonly staleMsMax: number;
-  readonly recordsMax: number;
-  readonly watchesMax: number;
-  readonly sizes: { readonly nearSlots: number; readonly watcherSilenceMs: number };
-}
-
-export const USUAL_SETTINGS: NearSettings = {
+export const USUAL_SETTINGS = {
   replication: 1,
   acknowledgedBy: 1,
   staleMsMax: 90,
@@ -39,6 +30,8 @@ export const USUAL_SETTINGS: NearSettings = {
   watchesMax: 100,
   sizes: { nearSlots: 16, watcherSilenceMs: 60_000 },
 };
+
+export type NearSettings = Readonly<typeof USUAL_SETTINGS>;
 
 interface Node {
   readonly link: NearLink;

@@ -1,4 +1,5 @@
 /** Tracks data changes in a machine's SQLite databases. A changed database is reread through the program's own SQLite binding. */
+import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
 import type { Data } from "../../../engine/contract/history.ts";
 import { type ClientHook, UnavailableError } from "../../backends/store-access.ts";
 import { basename } from "../../nodejs/host/paths.ts";
@@ -125,11 +126,8 @@ export function openSqlite({ tree, version }: ProgramDisk, hook: ClientHook): St
     if (!versions.has(path)) read(path, (place, rows) => rows && snapshot.places.set(place, rows));
   }
   opened.listener = (path) => {
-    try {
-      readFirst(path);
-    } catch {
-      // The next `take` tries again, and reports the error.
-    }
+    // If this fails, the next `take` tries again, and reports the error.
+    ignoringErrors(() => readFirst(path));
     hook.beforeClient?.();
   };
 

@@ -1,5 +1,6 @@
 /** Converts a JSON Schema to a shape, the short notation for request bodies that `routes()` uses. */
 import fc from "fast-check";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import {
   type Fields,
   fieldsOf,
@@ -138,9 +139,5 @@ function textShape({ format: given, pattern, minLength, maxLength }: Fields, nam
 }
 
 function matches(pattern: string, text: string): boolean {
-  try {
-    return new RegExp(pattern, pattern.includes("\\p{") ? "u" : "").test(text);
-  } catch {
-    return true;
-  }
+  return tryOr(() => new RegExp(pattern, pattern.includes("\\p{") ? "u" : "").test(text), true);
 }

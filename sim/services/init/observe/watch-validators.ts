@@ -1,4 +1,5 @@
 /** Hooks the validation libraries in a simulated program, to report each validated value along with its schema. */
+import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { wrapMethod } from "../../nodejs/replacement.ts";
 import { type Fields, fieldsOf, listOf, mapFields } from "../../workloads/openapi/json.ts";
@@ -256,11 +257,8 @@ export function watchValidators(global: Fields): (path: string) => ((exports: ob
     return (given) => {
       // Zod freezes its exports, so patch a copy.
       const exports = Object.isFrozen(given) ? (Object.create(null, unfrozen(given)) as object) : given;
-      try {
-        patch(exports as Parameters<Patch>[0], watch);
-      } catch {
-        // If this version of the library has different internals, leave it unobserved.
-      }
+      // If this version of the library has different internals, leave it unobserved.
+      ignoringErrors(() => patch(exports as Parameters<Patch>[0], watch));
       return exports;
     };
   };

@@ -1,4 +1,5 @@
 /** Interprets `node` commands, and the compilers, watchers and other tools that are run in place of `node`. */
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { join, relative } from "../../nodejs/host/paths.ts";
 import { parseNodeOptions } from "../../nodejs/program/node-options.ts";
 import { fieldsOf, textOf } from "../../workloads/openapi/json.ts";
@@ -24,11 +25,7 @@ const locateAny = ({ place }: Follower, paths: readonly string[]): Located | und
   paths.map((path) => locate(path, place.prefersBuild)).find(Boolean);
 
 function isAccepted(option: string): boolean {
-  try {
-    return Boolean(parseNodeOptions(option));
-  } catch {
-    return false;
-  }
+  return tryOr(() => Boolean(parseNodeOptions(option)), false);
 }
 
 export function tscWatch(follower: Follower, rest: readonly string[], shell: Shell): void {

@@ -1,5 +1,6 @@
 /** Finds the packages of an npm, pnpm, Yarn or Lerna workspace, and builds commands for its package manager. */
 import { readdirSync } from "node:fs";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
 import { isFile } from "../draft.ts";
 import { inDependencyOrder } from "../ranking.ts";
@@ -37,14 +38,10 @@ function foldersAt(folder: string, [part, ...rest]: readonly string[], depth = 0
 }
 
 function foldersIn(folder: string): string[] {
-  try {
-    return readdirSync(folder, { withFileTypes: true })
-      .filter((entry) => entry.isDirectory() && !/^\.|^(?:node_modules|dist)$/.test(entry.name))
-      .map(({ name }) => join(folder, name))
-      .toSorted();
-  } catch {
-    return [];
-  }
+  return tryOr(() => readdirSync(folder, { withFileTypes: true }), [])
+    .filter((entry) => entry.isDirectory() && !/^\.|^(?:node_modules|dist)$/.test(entry.name))
+    .map(({ name }) => join(folder, name))
+    .toSorted();
 }
 
 const byName = (folders: readonly string[]): Workspace["packages"] =>

@@ -5,6 +5,7 @@
  * The record covers the whole thread, because modules and their paths are looked up only once per thread.
  */
 import { closeSync, openSync, readdirSync, readFileSync, readSync, type Stats, statSync } from "node:fs";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { hashOf } from "../../../engine/files/disk-cache.ts";
 import { TEMPORARY_FOLDER } from "../../../engine/files/disk-cache-settings.ts";
 import { withoutPool } from "../../../engine/files/without-pool.ts";
@@ -99,11 +100,7 @@ export const listInput = (path: string): string[] => noted("list", LIST, path);
 export const realInputPath = (path: string): string => noted("real", REAL, path);
 
 export function inputExists(path: string): boolean {
-  try {
-    return statInput(path) !== undefined;
-  } catch {
-    return false;
-  }
+  return tryOr(() => statInput(path) !== undefined, false);
 }
 
 /** Records a dependency on a file that a library reads or looks for without using this module. */

@@ -2,14 +2,14 @@
 import { UnsimulatedError } from "../unsimulated-error.ts";
 import { REJECTION_MODES, type RejectionMode } from "../process/program-process.ts";
 
-export interface NodeOptions {
-  readonly require: string[];
-  readonly import: string[];
-  readonly loader: string[];
-  readonly conditions: string[];
+export class NodeOptions {
+  readonly require: string[] = [];
+  readonly import: string[] = [];
+  readonly loader: string[] = [];
+  readonly conditions: string[] = [];
   /** The properties of `process` to set to true, such as `noDeprecation`. */
-  readonly flags: string[];
-  unhandledRejections: RejectionMode;
+  readonly flags: string[] = [];
+  unhandledRejections: RejectionMode = "throw";
 }
 
 const LISTS: Readonly<Record<string, "require" | "import" | "loader" | "conditions">> = {
@@ -48,14 +48,7 @@ export function parseNodeOptions(
   execArgv: readonly string[] = [],
   onUnknown = refuse,
 ): NodeOptions {
-  const options: NodeOptions = {
-    require: [],
-    import: [],
-    loader: [],
-    conditions: [],
-    flags: [],
-    unhandledRejections: "throw",
-  };
+  const options = new NodeOptions();
   const words = (text.match(/(?:"(?:\\.|[^"\\])*"|\S)+/g) ?? []).map((word) =>
     word.replaceAll(/\\(.)|"/g, "$1"),
   );

@@ -4,6 +4,7 @@ import cluster from "node:cluster";
 import fs from "node:fs";
 import { join } from "node:path";
 import { isMainThread, threadId } from "node:worker_threads";
+import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
 import { type Event, isAlive, type Launch, type Runtime, SESSION, type SessionSettings } from "../events.ts";
 
 /** Captured before the recorder wraps them or the program replaces them. */
@@ -52,9 +53,7 @@ export function createEventLog({ folder, pid }: SessionSettings): EventLog {
     } catch {
       // The disk is full. Mark the recording as damaged with a folder, which needs no space for data.
       file = undefined;
-      try {
-        mkdirSync(join(folder, SESSION.damaged));
-      } catch {}
+      ignoringErrors(() => mkdirSync(join(folder, SESSION.damaged)));
     }
   }
 
@@ -94,11 +93,8 @@ export function createEventLog({ folder, pid }: SessionSettings): EventLog {
       const isAwaited = (): boolean => file !== undefined && isAlive(pid) && existsSync(waits);
       open();
       write({ type: "wait", name: answer });
-      try {
-        utimesSync(join(folder, SESSION.wake), waitCount, waitCount);
-      } catch {
-        // Failing to wake the recorder is harmless, since it also polls.
-      }
+      // Failing to wake the recorder is harmless, since it also polls.
+      ignoringErrors(() => utimesSync(join(folder, SESSION.wake), waitCount, waitCount));
       for (let ms = POLL_MS.first; !existsSync(join(waits, answer)); ms = Math.min(POLL_MS.max, 1.1 * ms)) {
         if (!isAwaited()) return false;
         Atomics.wait(cell, 0, 0, ms);

@@ -1,6 +1,7 @@
 /** Records a real process's outgoing HTTP calls. It runs inside the user's service, so it never changes traffic or throws. */
 import { subscribe } from "node:diagnostics_channel";
 import { ClientRequest, type IncomingMessage } from "node:http";
+import { ignoringErrors } from "../../../engine/kernel/try-or.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { Body } from "../../wire/http-body.ts";
 import { lookBefore } from "../look-before.ts";
@@ -35,11 +36,8 @@ class Call {
 
 function on<Message>(channel: string, look: (message: Message) => void): void {
   subscribe(channel, (message) => {
-    try {
-      look(message as Message);
-    } catch {
-      // Drop this call from the recording rather than disturb the service.
-    }
+    // On an error, drop this call from the recording rather than disturb the service.
+    ignoringErrors(() => look(message as Message));
   });
 }
 

@@ -1,4 +1,5 @@
 /** Reads the GraphQL schema from inside a running program that disables introspection, or whose introspection lacks `isOneOf`. */
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
 import { onCall, type Watch, watchPackage } from "../watch-package.ts";
 
@@ -56,12 +57,8 @@ export function watchSchema(): SchemaWatch {
       // Use a new query name each time, because servers validate each document only once.
       await send(`query Schema${++count} { __typename }`);
       const read = last as (() => unknown) | undefined;
-      try {
-        return read && (JSON.parse(JSON.stringify(read())) as unknown);
-      } catch {
-        // graphql-js throws for a schema that it considers invalid, even though the server may serve it.
-        return undefined;
-      }
+      // graphql-js throws for a schema that it considers invalid, even though the server may serve it.
+      return tryOr(() => read && (JSON.parse(JSON.stringify(read())) as unknown), undefined);
     },
   };
 }

@@ -1,4 +1,5 @@
 /** Heuristics that find resource ids in responses and id fields in requests, for both random runs and the race search. */
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { fieldsOf, type Id, isObject, listOf, plainName, stemOf, wordsOf } from "./json.ts";
 
 /** Matches the names of id fields, such as `projectId`, `project_id` and `tagIds`. */
@@ -33,11 +34,7 @@ export function itemsIn(body: unknown): readonly unknown[] {
 }
 
 export function lastSegment(location = ""): string | undefined {
-  try {
-    return decodeURIComponent(/([^/?#]*)\/?(?:[?#]|$)/.exec(location)?.[1] ?? "");
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => decodeURIComponent(/([^/?#]*)\/?(?:[?#]|$)/.exec(location)?.[1] ?? ""), undefined);
 }
 
 /** Converts an id to a string or a number, because the response that it came from may use the other type. */

@@ -3,6 +3,7 @@
  * sibling keywords apply in addition to the target in OpenAPI 3.1, and are ignored in 3.0.
  */
 import { unescape } from "node:querystring";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { WorkloadError } from "../generated-workload.ts";
 import { type Fields, fieldsOf, isObject, listOf, textOf, unescapePointer } from "./json.ts";
 import { isAssertion, SUBSCHEMA_MAPS, SUBSCHEMAS, SUBTYPES } from "./schema-keywords.ts";
@@ -224,12 +225,8 @@ export function resolveReferences(root: Fields, files: Files, name: string): Des
       if (Object.hasOwn(named, textOf(reference))) return named[textOf(reference)];
       const holder = { $ref: reference };
       places.set(holder, from);
-      try {
-        return targets.targetOf(holder);
-      } catch {
-        // Ignore a broken mapping, because mappings often go stale when a schema is renamed.
-        return undefined;
-      }
+      // Ignore a broken mapping, because mappings often go stale when a schema is renamed.
+      return tryOr(() => targets.targetOf(holder), undefined);
     }
     const mapping = fieldsOf(fieldsOf(schema["discriminator"])["mapping"]);
     const mapped = Object.entries(mapping).map(([value, reference]) => [value, find(reference)] as const);

@@ -1,4 +1,5 @@
 /** Classifies the keywords of JSON Schema (drafts 4 and 2020-12) and OpenAPI: which contain schemas, and which can be checked. */
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
 
 const setOf = (words: string): ReadonlySet<string> => new Set(words.split(/\s+/));
@@ -56,11 +57,7 @@ export function patternOf(written: string): string | undefined {
   const source = written.replaceAll(/\\(?:([ -/:-@[-`{-~])|([dsw])-)/gi, (_, sign?: string, set?: string) =>
     sign === undefined ? `\\${set}${escaped("-")}` : escaped(sign),
   );
-  try {
-    return new RegExp(source, "u").source;
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => new RegExp(source, "u").source, undefined);
 }
 
 /** Whether the schema declares a custom dialect, in which any keyword may have a different meaning. */

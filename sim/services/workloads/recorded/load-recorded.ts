@@ -38,7 +38,7 @@ import { isDeletion, linksTo } from "./replay/sources.ts";
 import type { Template } from "./replay/template.ts";
 import { createTrialClient } from "./replay/trial-client.ts";
 import { createRecordedRequests } from "./replay/trial-requests.ts";
-import { isFailure, newUserState, unexpectedIn, User, type UserState } from "./replay/user.ts";
+import { isFailure, unexpectedIn, User, UserState } from "./replay/user.ts";
 import { uncalledAmong } from "./script/inventory.ts";
 import { readSources, type Sources } from "./script/project-sources.ts";
 import { isMeantToFail, placeholderOf, placeholdersIn, type RecordedStep, VISITOR } from "./script/script.ts";
@@ -246,7 +246,7 @@ function startClient(
   templates: ReadonlyMap<string, Template>,
   memory: { state?: UserState; log?: Log },
 ): ReturnType<GeneratedWorkload["start"]> {
-  const user = new User(baseline.service, client, 1, (memory.state ??= newUserState()));
+  const user = new User(baseline.service, client, 1, (memory.state ??= new UserState()));
   const player = new Player(user, (memory.log ??= { played: [], time: 0 }));
   return async (call) => {
     const template = templates.get(call.f);

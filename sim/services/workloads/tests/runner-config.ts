@@ -2,6 +2,7 @@
  * Reads the parts of a Vitest or Jest configuration that tests need. A configuration is code, so it runs on the simulated client
  * machine, where it cannot affect the real computer. Its plugins are not loaded.
  */
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { readEnvFile } from "../../../engine/files/env-file.ts";
 import type { LoadSettings, Modules } from "../../nodejs/program/module-access.ts";
 import { projectFiles } from "../../nodejs/program/resolve/module-files.ts";
@@ -65,11 +66,7 @@ export function findConfig(test: string, runner: Runner): string | undefined {
 }
 
 function namesIn(folder: string): string[] {
-  try {
-    return listInput(folder).sort();
-  } catch {
-    return [];
-  }
+  return tryOr(() => listInput(folder).sort(), []);
 }
 
 /** Returns the runner's working directory: the package root of the configuration file. */

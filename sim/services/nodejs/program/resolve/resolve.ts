@@ -5,6 +5,7 @@
 import { createRequire, isBuiltin } from "node:module";
 import { dirname, extname, join, resolve } from "node:path/posix";
 import { resolveExports, resolveImports } from "resolve-pkg-maps";
+import { tryOr } from "../../../../engine/kernel/try-or.ts";
 import { codedError, errorCode } from "../../coded-error.ts";
 import { type ModuleFiles, projectFiles } from "./module-files.ts";
 import {
@@ -81,22 +82,14 @@ function findNamed(specifier: string, search: Search): string | null {
 
 /** Resolves a specifier for static analysis, before the project runs. Returns null instead of throwing. */
 export function resolveInProject(specifier: string, from: string): string | null {
-  return firstOf(["import", "require"] as const, (way) => {
-    try {
-      return findModule(specifier, usualSearch(from, way));
-    } catch {
-      return null;
-    }
-  });
+  return firstOf(["import", "require"] as const, (way) =>
+    tryOr(() => findModule(specifier, usualSearch(from, way)), null),
+  );
 }
 
 function allowsJs(file: string): boolean {
-  try {
-    return tsconfigOf(file).options.allowJs === true;
-  } catch {
-    // Treat an unreadable tsconfig.json as not allowing JavaScript. A deployed build may lack the package that it extends.
-    return false;
-  }
+  // Treat an unreadable tsconfig.json as not allowing JavaScript. A deployed build may lack the package that it extends.
+  return tryOr(() => tsconfigOf(file).options.allowJs === true, false);
 }
 
 export function firstOf<T>(candidates: readonly T[], find: (candidate: T) => string | null): string | null {

@@ -7,7 +7,7 @@ import { sentBy } from "./other-sender.ts";
 import { firstTrailingWrite, withShortSignIn } from "./setup-writes.ts";
 import { inRecordedOrder, linksTo } from "./sources.ts";
 import type { Input, Template } from "./template.ts";
-import { isFailure, namesNewAccount, newUserState, type Service, unexpectedIn, User } from "./user.ts";
+import { isFailure, namesNewAccount, type Service, unexpectedIn, User, UserState } from "./user.ts";
 
 /** Fills in the fields listed in `$recorded` with their recorded values, which are private and so are not saved in the run's plan. */
 function withRecordedValues({ slots }: Template, input: Input): Input {
@@ -23,7 +23,7 @@ export function createTrialClient(
   client: Client,
 ): (call: WorkloadCall) => Promise<unknown> {
   const users = new Map<number, User>();
-  const { versions } = newUserState();
+  const { versions } = new UserState();
   // Older plans lack the `inOrder` flag, and expect the login to also send the writes that work only once.
   let service = learned;
   /** For each operation id, a function that restores cookies, tokens and versions to their state before that operation. */
@@ -55,7 +55,7 @@ export function createTrialClient(
     // Plans saved by older versions do not name the request at which signing in ends, so infer it.
     if (isShort === true) service = withShortSignIn(service, firstTrailingWrite(service));
     if (f === LOG_IN || !users.has(number))
-      users.set(number, new User(service, client, number, { ...newUserState(), versions }));
+      users.set(number, new User(service, client, number, Object.assign(new UserState(), { versions })));
     const user = users.get(number) as User;
     if (f === LOG_IN) {
       const refused = await user.signIn(caller);

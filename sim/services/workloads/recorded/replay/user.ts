@@ -55,28 +55,18 @@ interface Session {
 }
 
 /** The user's state, which survives a crash of the client machine. */
-export interface UserState {
+export class UserState {
   /** `generation` identifies the current account, and `attempts` counts how often a sign-up was retried with a new name. */
-  generation: number;
-  attempts: number;
-  sessions: Map<string, Session>;
+  generation = 0;
+  attempts = 0;
+  sessions = new Map<string, Session>();
   /** The accepted sign-in requests, by name. */
-  signedIn: Map<string, Sent>;
+  signedIn = new Map<string, Sent>();
   /** The headers that the user-supplied `login` function returned. */
-  headers: Readonly<Record<string, string>>;
-  isSignedIn: boolean;
-  readonly versions: Versions;
+  headers: Readonly<Record<string, string>> = {};
+  isSignedIn = false;
+  readonly versions: Versions = new Map();
 }
-
-export const newUserState = (): UserState => ({
-  generation: 0,
-  attempts: 0,
-  sessions: new Map(),
-  signedIn: new Map(),
-  headers: {},
-  isSignedIn: false,
-  versions: new Map(),
-});
 
 export const isFailure = ({ reply: { status } }: Sent): boolean => status === 0 || status >= 500;
 export const isUnauthorized = ({ reply: { status, redirect = "" }, refusal }: Sent): boolean =>
@@ -101,7 +91,7 @@ export class User {
   private readonly login: OpenapiSettings["login"];
   private signingIn: Promise<Sent | undefined> | undefined;
 
-  constructor(service: Service, client: Client, number = 1, state = newUserState()) {
+  constructor(service: Service, client: Client, number = 1, state = new UserState()) {
     [this.service, this.client, this.number, this.state] = [service, client, number, state];
     this.login = (client.declared as { readonly $recorded: OpenapiSettings }).$recorded.login;
   }
@@ -128,12 +118,8 @@ export class User {
     // Sign in on a separate `User`, so that other operations can keep using the old session meanwhile.
     const attempt = async (generation: number): Promise<Sent | undefined> => {
       const signedIn = generation === state.generation ? state.signedIn : new Map<string, Sent>();
-      const next = new User(this.service, this.client, this.number, {
-        ...newUserState(),
-        generation,
-        signedIn,
-        versions: state.versions,
-      });
+      const nextState = Object.assign(new UserState(), { generation, signedIn, versions: state.versions });
+      const next = new User(this.service, this.client, this.number, nextState);
       await next.callLogin(caller);
       this.hasOwnLogin = next.hasOwnLogin;
       for (const template of this.signInSteps) {

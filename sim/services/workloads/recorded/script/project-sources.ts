@@ -3,6 +3,7 @@
  * Comments, tests, data files and git-ignored files do not count, because recorded values can end up in those too.
  */
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
+import { tryOr } from "../../../../engine/kernel/try-or.ts";
 import { ignoredAmong } from "../../../../engine/files/git-ignore.ts";
 import { groupBy, memoized } from "../../../../engine/kernel/collections.ts";
 import { basename, hostPath, join, relative } from "../../../nodejs/host/paths.ts";
@@ -177,11 +178,10 @@ function withoutComments(path: string, text: string): string {
 
 /** Treats an unreadable or oversized file as empty. */
 function textOf(path: string): string {
-  try {
-    return statSync(hostPath(path)).size > FILE_BYTES_MAX ? "" : readFileSync(hostPath(path), "utf8");
-  } catch {
-    return "";
-  }
+  return tryOr(
+    () => (statSync(hostPath(path)).size > FILE_BYTES_MAX ? "" : readFileSync(hostPath(path), "utf8")),
+    "",
+  );
 }
 
 function isSameFile(path: string, other: string | undefined): boolean {
@@ -214,12 +214,7 @@ export function filesIn(root: string): string[] {
 }
 
 function entriesOf(folder: string): Dirent[] {
-  try {
-    return readdirSync(hostPath(folder), { withFileTypes: true }).toSorted((a, b) =>
-      a.name < b.name ? -1 : 1,
-    );
-  } catch {
-    // Skip unreadable folders. A container's volume often belongs to another user.
-    return [];
-  }
+  // Skip unreadable folders. A container's volume often belongs to another user.
+  const entries = tryOr(() => readdirSync(hostPath(folder), { withFileTypes: true }), []);
+  return entries.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

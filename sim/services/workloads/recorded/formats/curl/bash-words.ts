@@ -1,5 +1,6 @@
 /** Bash word expansion: variables, arrays, arithmetic and braces. Used for curl scripts, and by `init` for start commands. */
 import type { ArithmeticExpression, ParameterExpansionPart, ParsedScript, Word, WordPart } from "unbash";
+import { tryOr } from "../../../../../engine/kernel/try-or.ts";
 import { hasUnknown } from "../recorded-request.ts";
 import { UNREAD } from "./options.ts";
 
@@ -249,11 +250,7 @@ export function patternOf(word: Word, scope: Scope): string {
         /\[:(\w+):\]|[\\\]]|^!/g,
         (all, name: string = "") => CLASSES[name] ?? (all === "!" ? "^" : escaped(all)),
       );
-    try {
-      return new RegExp(`[${inner}]`).source;
-    } catch {
-      return "[]";
-    }
+    return tryOr(() => new RegExp(`[${inner}]`).source, "[]");
   };
   return word.parts?.map(sourceOf).join("") ?? escaped(word.value);
 }
