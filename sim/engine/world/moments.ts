@@ -34,6 +34,8 @@ export interface Outgoing {
   holdUntil(untilUs: number): void;
   /** Keeps the message from arriving until the hold is released. */
   hold?(hold: MessageHold): void;
+  /** Makes a copy of a datagram arrive now. It may be called long after the datagram was sent. */
+  deliverCopy?(): void;
   /** Returns a function that sends a duplicate of the request on a new connection. Only for requests that need no session. */
   readonly repeat?: (() => () => void) | undefined;
   /** Makes the backend return an error without executing the request. Only for requests to backends. */

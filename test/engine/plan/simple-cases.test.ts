@@ -19,14 +19,14 @@ function casesOf(declared: Partial<SubjectGuarantees>) {
 }
 
 // Each count is roles x faults x 3 moments, plus 2 roles x the faults that are not clock faults for the lost messages,
-// plus the 3 cases under load, plus the sequences. Of those, 6 need a journal, and 3 others restart a node.
+// plus the 3 cases under load, plus the sequences. Of those, 7 need a journal, and 7 others restart a node.
 // This system has no workload, so it lacks the sequence with a value that expires.
 test.each<[Partial<SubjectGuarantees>, number]>([
-  [{}, 3 * 11 * 3 + 2 * 7 + 3 + 12],
-  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7 + 3 + 12],
-  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6 + 3 + 12],
-  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6 + 3 + 6],
-  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4 + 3 + 3],
+  [{}, 3 * 11 * 3 + 2 * 7 + 3 + 20],
+  [{ supports: { clockFaults: false } }, 3 * 7 * 3 + 2 * 7 + 3 + 20],
+  [{ supports: { diskLoss: false } }, 3 * 10 * 3 + 2 * 6 + 3 + 20],
+  [{ durability: ["memory"] }, 3 * 10 * 3 + 2 * 6 + 3 + 13],
+  [{ durability: ["memory"], supports: { diskLoss: false } }, 2 * 8 * 3 + 2 * 4 + 3 + 6],
 ])("a policy that declares %j is tested with %i distinct systematic fault cases", (declared, count) => {
   const names = casesOf(declared).map(caseName);
   expect([names.length, new Set(names).size]).toEqual([count, count]);
@@ -43,7 +43,7 @@ test("seed N runs the N-th systematic fault case, wrapping around after the last
       .faults.filter(isTerm)
       .map((term) => term.case);
   expect(cases[0]).toEqual({ role: "leader", fault: "isolated", moment: "acknowledged" });
-  expect([1, 7, 129, 130].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[128]], [cases[0]]]);
+  expect([1, 7, 137, 138].map(drawn)).toEqual([[cases[0]], [cases[6]], [cases[136]], [cases[0]]]);
 });
 
 test("under a time budget, a short list of cases runs before a scenario with a far higher weight", () => {

@@ -13,6 +13,12 @@ import type { Scenario } from "../scenario/scenario.ts";
 
 const { shape } = simpleCaseSchema;
 
+/** The sequences that make sense for only one role. */
+const ONLY_FOR: Record<"leader" | "follower", readonly SimpleCase["fault"][]> = {
+  leader: ["voter-restarts", "late-retry", "restart-in-retry", "restart-in-election", "diverged-log"],
+  follower: ["expiry", "long-backlog"],
+};
+
 /** Returns the cases with the likeliest first, or none if the scenario does not ask for them. Seed N runs the N-th case. */
 export function listCases(
   { faults, cluster, budget }: Scenario,
@@ -32,8 +38,8 @@ export function listCases(
     if (fault === "disk-loss")
       return isDurable && mayForget && machines.every((each) => system.survives?.(fault, each) !== false);
     if (isSequence(fault) && (system.machines !== undefined || machines.length < 3)) return false;
-    if (fault === "expiry") return isDurable && system.workload?.expiringWrite !== undefined;
-    if (["full-disk", "sync-failure", "slow-disk"].includes(fault)) return isDurable;
+    if (fault === "expiry") return system.workload?.expiringWrite !== undefined;
+    if (["full-disk", "sync-failure", "slow-disk", "diverged-log"].includes(fault)) return isDurable;
     return mayCrash || !crashesIn(fault);
   }
 
@@ -52,9 +58,8 @@ export function listCases(
   for (const moment of shape.moment.options.filter((each) => !PLAIN_MOMENTS.includes(each)))
     cases.push({ role: "leader", fault: "isolated", moment });
   for (const fault of allowed.filter(isSequence)) {
-    cases.push({ role: "leader", fault, moment: "idle" });
-    if (!fault.endsWith("retry") && fault !== "expiry")
-      cases.push({ role: "follower", fault, moment: "idle" });
+    if (!ONLY_FOR.follower.includes(fault)) cases.push({ role: "leader", fault, moment: "idle" });
+    if (!ONLY_FOR.leader.includes(fault)) cases.push({ role: "follower", fault, moment: "idle" });
   }
   return cases.sort((a, b) => rankOf(a) - rankOf(b));
 }

@@ -1,6 +1,8 @@
 /** Turns the fault of a simple case into ordinary faults, once the run knows which machine has which role. */
+import { pushTo } from "../../kernel/collections.ts";
 import type { Fault } from "../../world/faults/index.ts";
 import { isSequence, type SimpleCase } from "../../world/faults/simple-case.ts";
+import type { Outgoing } from "../../world/moments.ts";
 import type { Simulation } from "../simulation.ts";
 
 /** The drift of a clock, unless the system declares its own limit. A lease that keeps a tenth of its time as a margin survives it. */
@@ -97,4 +99,17 @@ export function loseUnusualMessages({ system, kernel, world, observed }: Simulat
     if (actual?.kind === "term") actual.story += `; "${kind}" from ${from} to ${to} was lost`;
     message.lose();
   };
+}
+
+/** Collects the protocol messages that are sent to a machine from now on, by their senders. */
+export function recordMessagesTo({ system, world }: Simulation, machine: string): Map<string, Outgoing[]> {
+  const { frameListener } = world.moments;
+  const nameOf = system.createMessageNamer?.();
+  const sent = new Map<string, Outgoing[]>();
+  world.moments.frameListener = (from, frame, message) => {
+    frameListener?.(from, frame, message);
+    if (message?.receiver?.() === machine && nameOf?.(from, machine, frame) !== null)
+      pushTo(sent, from, message);
+  };
+  return sent;
 }

@@ -25,7 +25,7 @@ export type Steps<Result = void> = Generator<Wait, Result, void>;
 type OnResponse = (hasSucceeded: boolean) => void;
 type Access = "read" | "write";
 /** The fields in which an operation differs from a plain read or write of the case's key. */
-type Fields = Pick<PlanOperation, "deadlineMs"> & { readonly ttlMs?: number };
+type Fields = Partial<Pick<PlanOperation, "key" | "deadlineMs">> & { readonly ttlMs?: number };
 
 export class CaseSteps {
   readonly simulation: Simulation;
@@ -109,8 +109,8 @@ export class CaseSteps {
     return (resume) => this.stage.after(durationMs, resume);
   }
 
-  *waitWhile(holds: () => boolean): Steps {
-    const untilMs = this.nowMs + this.term.waitMs;
+  *waitWhile(holds: () => boolean, limitMs = this.term.waitMs): Steps {
+    const untilMs = this.nowMs + limitMs;
     while (holds() && this.nowMs < untilMs) yield this.sleep(BRIEF_MS);
   }
 

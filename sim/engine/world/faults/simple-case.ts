@@ -24,16 +24,22 @@ const FAULTS = {
   "clock-slow": "has a slow clock",
   "clock-fast": "has a fast clock",
 };
-/** Some bugs need two or three faults in a certain order. A sequence starts while the cluster is idle. */
+/** Some bugs need two or three faults in a certain order. A sequence starts while the cluster is idle. The slowest come last. */
 const SEQUENCES = {
   "others-restart": "is cut off while the others restart",
+  "late-responses": "is cut off, and gets old responses during a read",
+  "voter-restarts": "is cut off as a candidate's voter restarts",
   "brief-cut": "is cut off for a moment during a write",
   "full-disk": "has a full disk during a write, and restarts",
   "sync-failure": "has a failing disk during a write, and restarts",
   "slow-disk": "has a slow disk during a write, and restarts",
   "late-retry": "is cut off while an overwritten write is retried",
   "restart-in-retry": "restarts while an overwritten write is retried",
-  expiry: "restarts with the others after a value has expired",
+  "restart-in-writes": "restarts between writes of its own",
+  "restart-in-election": "restarts between the requests of two candidates",
+  expiry: "catches up after a value has expired",
+  "long-backlog": "misses many writes, and then takes over",
+  "diverged-log": "returns with a long log that has diverged",
 };
 
 export type CaseSequence = keyof typeof SEQUENCES;
