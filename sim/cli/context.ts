@@ -8,6 +8,7 @@ import { FullDiskError, watchForFullDisk } from "../engine/files/full-disk.ts";
 import { guardStream } from "../engine/files/output.ts";
 import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
 import { EXIT, type ExitCode } from "./exit-code.ts";
+import { beginNotes, takeHeldNotes } from "./notes.ts";
 import { UsageError } from "./usage-error.ts";
 import { isDiskFull, writeProblem } from "./write-problem.ts";
 
@@ -69,9 +70,6 @@ export function silencing(stream: "stdout" | "stderr", context: CliContext): Cli
   return { ...context, process: Object.create(context.process, { [stream]: { value: sink } }) };
 }
 
-/** The notes about systems that the current command has already printed, to avoid repeating them. */
-export const printedNotes = new Set<string>();
-
 /** A command's implementation. It returns the exit code, and throws a UsageError for a user's mistake. */
 type Command<Args extends readonly unknown[]> = (context: CliContext, ...args: Args) => Promise<ExitCode>;
 
@@ -97,12 +95,13 @@ export function toAction<Args extends readonly unknown[]>(
     const { stdout, stderr, env } = this.process;
     guardStream(stdout, env);
     guardStream(stderr, env);
-    printedNotes.clear();
+    const { full, json } = (args[0] ?? {}) as { readonly full?: boolean; readonly json?: boolean };
+    beginNotes(full === false && json !== true);
     try {
       this.process.exitCode = await unlessDiskWasFull(() => command(this, ...args));
     } catch (error) {
       if (error instanceof UsageError) {
-        printLines(stderr, error.lines);
+        printLines(stderr, [...takeHeldNotes().map(visible), ...error.lines]);
         this.process.exitCode = EXIT.usage;
       } else if (error instanceof WorkerStartError || error instanceof FullDiskError) {
         printLines(stderr, [visible(`cache-sim: ${error.message}`)]);

@@ -15,7 +15,7 @@ import {
   withReleases,
 } from "../engine/registry/with-files.ts";
 import { withLoaded } from "../engine/registry/loaded-releases.ts";
-import { printedNotes } from "./context.ts";
+import { printNote } from "./notes.ts";
 import { registry } from "./known.ts";
 import { UsageError } from "./usage-error.ts";
 import { unknownName } from "../engine/text/suggest.ts";
@@ -112,7 +112,7 @@ export async function registryFor(
       let extended = await withInvariantFiles(await withSubjectFiles(registry, subjects), invariants);
       for (const each of releases) extended = await withReleases(extended, each);
       for (const subject of subjects) requireReleases(extended, subject, releases);
-      printNotes(extended);
+      for (const note of extended.systems.flatMap(({ notes = [] }) => notes)) printNote(process.stderr, note);
       return extended;
     },
     file === undefined ? "" : `${file}: its ${what} `,
@@ -132,14 +132,6 @@ export async function registryOfPlan(
   throw new UsageError(
     `${file} ${[`operations[${problem.index}]`, ...problem.path].join(".")}: ${problem.message}`,
   );
-}
-
-/** Prints each system's notes once per command, however often the system is loaded. Worker threads load systems without printing. */
-function printNotes({ systems }: Registry): void {
-  for (const note of systems.flatMap(({ notes = [] }) => notes)) {
-    if (!printedNotes.has(note)) process.stderr.write(`${visible(note)}\n`);
-    printedNotes.add(note);
-  }
 }
 
 /** Checks, before anything is run, that the tested system can run with the software releases that the scenarios name. */

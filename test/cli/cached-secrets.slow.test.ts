@@ -27,7 +27,7 @@ test("a recorded secret stays hidden when a second command reuses cached results
     "api.sim.mjs": `import { defineSystem, program, recorded } from "cache-sim/node";
       export const system = defineSystem({ machines: { api: program("./server.mjs") }, operations: recorded("./requests.yaml") });`,
   });
-  const args = ["replay", "brief.yaml", "--system", "api.sim.mjs", "--seed", "1"];
+  const args = ["replay", "brief.yaml", "--system", "api.sim.mjs", "--seed", "1", "--full"];
   const cold = await spawnCli(args, { cwd });
   expect(cold.stderr).toContain("[hidden] is closed");
   expect((await spawnCli(args, { cwd })).stderr).toBe(cold.stderr);

@@ -55,7 +55,9 @@ test.runIf(hasRedis)(
       (format) => `--output ${format}=reports/run.${format}`,
     );
     const found = await cli(
-      `run races --system ./club.sim.ts --workers 1 --fail-fast --html ${outputs.join(" ")}`.split(" "),
+      `run races --system ./club.sim.ts --workers 1 --fail-fast --full --html ${outputs.join(" ")}`.split(
+        " ",
+      ),
       { cwd },
     );
     expect(found.stdout, found.stderr).toMatch(/\[private-[\da-f]{6}\].*lost-update/s);
@@ -74,7 +76,7 @@ test.runIf(hasRedis)(
     );
     expect([found.stdout, found.stderr, replayed.stdout, ...files].join("\n").match(PRIVATE)).toBeNull();
 
-    const revealed = await cli(["replay", plan], { cwd, env: { CACHE_SIM_SHOW_SECRETS: "1" } });
+    const revealed = await cli(["replay", plan, "--full"], { cwd, env: { CACHE_SIM_SHOW_SECRETS: "1" } });
     expect(revealed.stdout).toContain("Philippa");
   },
 );

@@ -32,7 +32,7 @@ const entriesIn = (folder: string): [path: string, inode: number][] =>
     .map((path) => [path, statSync(path).ino]);
 
 async function replay(folder: string, ...flags: string[]) {
-  const args = ["replay", scenario, "--system", system, "--seed", "1", ...flags];
+  const args = ["replay", scenario, "--system", system, "--seed", "1", "--full", ...flags];
   const { code, stdout, stderr } = await spawnCli(args, { env: { CACHE_SIM_CACHE: folder } });
   const [hash] = defined(/\b[0-9a-f]{16,}\b/.exec(stdout));
   return { code, hash, notes: stderr };
@@ -90,7 +90,7 @@ test.runIf(isFull)("changing a file that `setup` reads invalidates the disk cach
 test("creating a file that a service had found missing invalidates its cached first start", async () => {
   files.fileOf("closed", "");
   onTestFinished(() => rmSync(join(dirname(system), "closed")));
-  const args = ["run", scenario, "--system", system, "--seed", "1", "--workers", "1"];
+  const args = ["run", scenario, "--system", system, "--seed", "1", "--workers", "1", "--full"];
   const { stdout, stderr } = await spawnCli(args, { env: { CACHE_SIM_CACHE: home } });
   expect(stderr).toContain("1 of 2 operations succeed");
   expect(stderr).toMatch(/its first start makes 15\d calls more than later ones/);

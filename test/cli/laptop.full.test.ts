@@ -60,7 +60,10 @@ async function recordOnLaptop(setup: string, urls: Record<string, string>) {
   return {
     recorded,
     search: (...flags: string[]) =>
-      spawnCli(["run", "races", "--system", "./shop.sim.ts", "--workers", "1", ...flags], { cwd, env }),
+      spawnCli(["run", "races", "--system", "./shop.sim.ts", "--workers", "1", "--full", ...flags], {
+        cwd,
+        env,
+      }),
     dockerfile: () => readFileSync(join(PATH, "docker.built"), "utf8"),
   };
 }

@@ -5,6 +5,7 @@ import { repairedLines, SHOP_INVARIANTS } from "../support/shop-bugs.ts";
 test("one command finds the five defects of the shop, and none in the repaired one", async () => {
   const { code, stdout } = await cli([
     "run",
+    "--full",
     "./examples/shop/bad-night.yaml",
     "--system",
     "./examples/shop/shop.sim.ts",

@@ -69,7 +69,9 @@ test.runIf(isFull)(
     onTestFinished(() => rmSync(folder, { recursive: true }));
     cpSync("examples/job-queue", folder, { recursive: true });
     const words = ["run", "./stalls.yaml", "--system", "./payouts.sim.ts", "--seed", "1", "--workers", "1"];
-    const { stdout } = await cli([...words, "--shrink-budget", "1ms", "--run-limit", "10m"], { cwd: folder });
+    const { stdout } = await cli([...words, "--full", "--shrink-budget", "1ms", "--run-limit", "10m"], {
+      cwd: folder,
+    });
     expect(stdout.match(/^stalls, .*(?= {2}1 of 1)/gm)).toEqual(["stalls, hasty: nobody is paid twice"]);
     expect(stdout).toMatch(/^stalls +careful +1 +clean/m);
     // The repair adds a header to this call.

@@ -31,7 +31,7 @@ async function initialized(name: string) {
     const file = `./fixed-${fixed}.sim.ts`;
     writeFileSync(join(cwd, file), text.replaceAll('FIXED: "0"', `FIXED: "${fixed}"`));
     const { code, stdout } = await cli(
-      ["run", "partial-failures", "--system", file, "--workers", "1", ...flags],
+      ["run", "partial-failures", "--system", file, "--workers", "1", "--full", ...flags],
       { cwd },
     );
     return { code, text: stdout.replaceAll(/\s+/g, " ") };

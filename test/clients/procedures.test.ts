@@ -44,7 +44,9 @@ test.each(SERVERS.slice(0, amount(2, 3)))(
     if (!isFull) return;
 
     async function run(scenario: string, file: string, ...flags: string[]): Promise<string> {
-      const ran = await cli(["run", scenario, "--system", file, "--workers", "1", ...flags], { cwd });
+      const ran = await cli(["run", scenario, "--system", file, "--workers", "1", "--full", ...flags], {
+        cwd,
+      });
       return ran.stdout.replaceAll(/\s+/g, " ");
     }
     expect(await run("crash-restart", "./tasks.sim.ts", "--seed", "1")).toContain(

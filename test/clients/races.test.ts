@@ -60,6 +60,7 @@ test.runIf(isFull)(
       cli(
         [
           "run",
+          "--full",
           "races",
           "--system",
           "./api.sim.ts",

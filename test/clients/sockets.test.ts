@@ -111,7 +111,7 @@ test("a recording of socket clients replays, reveals a race between messages, an
     "SEND /live#like": ["socket.io event likes"],
   });
   if (!isFull) return;
-  const search = () => cli(["run", "races", "--system", "./box.sim.ts", "--workers", "1"], { cwd });
+  const search = () => cli(["run", "races", "--system", "./box.sim.ts", "--workers", "1", "--full"], { cwd });
   expect(await search()).toMatchObject({
     code: 1,
     stdout: expect.stringMatching(/UNEXPECTED[^]*#(?:seat:buy|like)/),

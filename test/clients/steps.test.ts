@@ -25,7 +25,7 @@ async function search(scenario: string, name: string, env: Record<string, string
   symlinkSync(resolve(packages, "node_modules"), join(cwd, "node_modules"));
   // The other two bindings do not run on Node.js 20.
   const node = /^(?:node:sqlite|better)/.test(env["STORE"] ?? "") ? nodeBinary("24") : process.execPath;
-  const args = ["run", scenario, "--system", "./api.sim.ts", "--workers", "1"];
+  const args = ["run", scenario, "--system", "./api.sim.ts", "--workers", "1", "--full"];
   const { code, stdout, stderr } = await execute(node, [join(root, "bin/cache-sim.js"), ...args], { cwd });
   return { code, text: (stdout + stderr).replaceAll(/\s+/g, " ") };
 }

@@ -177,11 +177,15 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
 }
 
 /** These pages show the whole output of our commands, except for the progress lines and notes on stderr. */
-const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md"]);
+const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md", "docs/tutorial.md"]);
 
 function expectWhole(lines: readonly string[], { stdout }: Ended): void {
   const printed = stdout.trimEnd().split("\n");
-  expect.soft(lines.map(comparable)).toEqual(printed.map(comparable).filter((line) => line !== ""));
+  // The trace of a service differs between versions of Node.js.
+  const isOfService = stdout.includes(".sim.ts");
+  const textOf = (line: string): string =>
+    comparable(isOfService ? line.replace(/^(trace hash) .*/, "$1") : line);
+  expect.soft(lines.map(textOf)).toEqual(printed.map(textOf).filter((line) => line !== ""));
   expect.soft(printed.length, stdout).toBeLessThanOrEqual(40);
   expect.soft(printed.filter(({ length }) => length > 100)).toEqual([]);
 }

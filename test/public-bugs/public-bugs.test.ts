@@ -44,7 +44,7 @@ test("every system file in examples/public-bugs is covered by a test case", () =
 
 test.each(plans)("the plan %s reproduces its bug, and passes without its fault", async (name) => {
   const file = join(root, `examples/public-bugs/${name}.plan.json`);
-  const { code, stdout } = await cli(["replay", file]);
+  const { code, stdout } = await cli(["replay", file, "--full"]);
   expect(code).toBe(1);
   expect(stdout).toMatch(SYMPTOMS[name] ?? "a symptom for this plan");
 

@@ -30,6 +30,7 @@ export const TRIAL_SCENARIOS = {
   [RACES]: {
     story: "Two requests overlap, and must end as one of their sequential orders does.",
     subject: "races",
+    finding: "Race",
     seed: "a pair of requests",
     method: "in each order",
     checks: [NO_RACES],
@@ -41,6 +42,7 @@ export const TRIAL_SCENARIOS = {
   [SCALE_OUT]: {
     story: "The same requests go to one instance and to two, and clients must not notice a difference.",
     subject: "scale-out bugs",
+    finding: "Difference between instances",
     seed: "a sequence of requests",
     method: "on one instance and on two",
     checks: [SCALES_OUT],
@@ -50,12 +52,20 @@ export const TRIAL_SCENARIOS = {
   [PARTIAL_FAILURES]: {
     story: "A request meets a fault at one of its calls, and must have all of its effect or none.",
     subject: "partial failures",
+    finding: "Mishandled fault",
     seed: "a place for faults",
     method: "with and without each fault",
     checks: [ALL_OR_NONE, NO_DUPLICATE_EFFECTS],
     warning: "partial-failure-warning",
     unconfirmed: "unconfirmed-partial-failure",
   },
+} as const;
+
+/** The first words of the notes that give advice. A finding's other notes say what differed. */
+export const ADVICE = {
+  repair: "Usual repairs: ",
+  accept: "To accept it",
+  rule: "About this rule: ",
 } as const;
 
 export type TrialScenario = keyof typeof TRIAL_SCENARIOS;

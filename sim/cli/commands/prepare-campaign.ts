@@ -10,13 +10,14 @@ import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import { asksForCases } from "../../engine/world/faults/term.ts";
 import { isServiceFile } from "../library/machine-file-loader.ts";
 import { adaptationRemarks } from "../adaptation-remarks.ts";
-import { type CliContext, printLines, printText } from "../context.ts";
+import { type CliContext, printLines } from "../context.ts";
 import type { ProgramSystem } from "../../services/machine-file/fit-plan.ts";
 import { faultRemarks } from "../fault-remarks.ts";
 import { requireNames } from "../known.ts";
 import { createRecordings } from "../recordings.ts";
 import { requireInvariantFiles } from "../require-invariant.ts";
 import { scenarioFiles, trialScenarioCalled } from "../scenario-files.ts";
+import { printNote } from "../notes.ts";
 import { UsageError } from "../usage-error.ts";
 import { namedVariants, pathFrom, registryFor, subjectPath, systemSubjects } from "../user-subjects.ts";
 import { type GivenReleases, releaseRemarks, withGivenReleases } from "../user-releases.ts";
@@ -148,7 +149,7 @@ export async function prepareCampaign(
         throw new UsageError(`${subject}: no search for ${TRIAL_SCENARIOS[name].subject}: ${job}`);
       const notes = typeof job === "string" ? [`not searched: ${job}`] : (job.trials?.notes ?? []);
       for (const note of notes.filter((each) => !printed.has(subject + each)))
-        printText(stderr, `${subject}: ${name}: ${note}`);
+        printNote(stderr, `${subject}: ${name}: ${note}`);
       if (typeof job === "string") continue;
       for (const note of notes) printed.add(subject + note);
       trialJobs.push({

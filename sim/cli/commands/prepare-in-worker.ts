@@ -7,7 +7,8 @@ import type { FailedSurvey, SurveyOptions } from "../../services/trials/trial-ca
 import { watchForFullDisk } from "../../engine/files/full-disk.ts";
 import { startRunLimit } from "../../engine/threads/run-limit.ts";
 import { trustedEntries } from "../../services/nodejs/files/cached-result.ts";
-import { type CliContext, printText } from "../context.ts";
+import type { CliContext } from "../context.ts";
+import { printNote } from "../notes.ts";
 import { createStatusLine, showWhile } from "../status-line.ts";
 import { UsageError } from "../usage-error.ts";
 import type { Prepared, PrepareTask } from "./prepare-task.ts";
@@ -58,9 +59,9 @@ const STARTS_PER_LIMIT = 4;
 
 const STEPS: Readonly<Record<PrepareTask["step"], string>> = {
   load: "loading the service, setting up its databases, and running it without faults",
-  start: "the first start",
-  leader: "the search for a leader among the replicas",
-  survey: "the survey of requests",
+  start: "measuring the first start of the service",
+  leader: "looking for a leader among the replicas",
+  survey: "trying each request, to learn what it reads and writes",
 };
 
 export function createPreparer(
@@ -108,12 +109,12 @@ export function createPreparer(
       ).finally(limit.clear);
       const { firstStart: found, firstStartError: error } = prepared ?? {};
       if (error !== undefined)
-        printText(
+        printNote(
           stderr,
           `${subject}: every run begins with empty databases, since measuring its first start failed: ${error.split("\n")[0]}`,
         );
       if (!found) return;
-      printText(
+      printNote(
         stderr,
         `${subject}: its first start makes ${counted(found.savedCalls, "call")} more than later ones, so runs begin with the data that it stores; seeds that are multiples of ${found.disturbedEvery} begin with empty databases`,
       );
@@ -124,7 +125,7 @@ export function createPreparer(
       const prepared = await perform({ ...task, ...limits });
       if (prepared?.isCut !== true) return prepared ?? {};
       if (!isBesideOthers) throw new UsageError(budget.usedUpLines());
-      const failure = `the survey of its requests had not ended after ${span(Math.max(0, limitMs))}. Give a larger --time-budget once: later commands reuse the survey`;
+      const failure = `its requests had not all been tried after ${span(Math.max(0, limitMs))}. Give a larger --time-budget once: later commands reuse the result`;
       return { failed: { failure } };
     },
   };

@@ -30,8 +30,8 @@ export interface CampaignParts {
   /** The locations of the failures that the baseline report already has, as returned by `knownIn`. */
   readonly known: ReadonlySet<string>;
   readonly executor: WorkerPool;
-  /** Returns the lines to print for the failures among the results of a job. */
-  readonly failureOf: (job: FileJob, results: SeedResults) => readonly string[];
+  /** Prints the failures among the results of a job. */
+  readonly announceFailures: (job: FileJob, results: SeedResults) => void;
   /** Saves the results so far, in case the process is killed. */
   readonly keep: (soFar: Omit<FinishedCampaign, "exitCode">) => void;
 }
@@ -59,7 +59,7 @@ export async function printedCampaign(
   parts: CampaignParts,
 ): Promise<FinishedCampaign> {
   const { process } = context;
-  const { jobs, slice, regressions, known, executor, failureOf, keep, budget, hasServices, begun } = parts;
+  const { jobs, slice, regressions, known, executor, keep, budget, hasServices, begun } = parts;
   const { seeds, corpus } = flags;
   const work = beginWork(context, "when slow");
   const replay = { workers: executor, limitMs: flags.runLimit, signal: work.signal };
@@ -103,7 +103,8 @@ export async function printedCampaign(
                 : !announced.has(job) && performance.now() >= LONG_MS;
               if (!isDue || part.failedSeeds.length === 0 || failuresMax === 1) return;
               announced.add(job);
-              announce(failureOf(job, part));
+              work.clear();
+              parts.announceFailures(job, part);
             },
             runLimitMs: flags.runLimit,
             executor,

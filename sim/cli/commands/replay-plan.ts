@@ -1,4 +1,4 @@
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { renderViolation } from "../../campaign/report/run/certificate.ts";
 import { renderTwice } from "../../campaign/report/run/divergence.ts";
@@ -25,6 +25,7 @@ import { renderTraceCheck, renderTraceDifference } from "../../campaign/report/r
 import { visible } from "../../campaign/report/text/visible.ts";
 import { wrap } from "../../campaign/report/text/wrap.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { runsPrograms } from "../../engine/contract/program-steps.ts";
 import { without } from "../../engine/kernel/collections.ts";
 import type { Outcome } from "../../engine/run/outcome.ts";
 import { run } from "../../engine/run/run.ts";
@@ -286,12 +287,14 @@ class ReplayOutput {
     const verdict = problem ?? replayVerdict(outcome, failureCount);
     const lines = ["", (problem !== null || failureCount > 0 ? page.style.bad : page.style.good)(verdict)];
     const own = replayLine(source, flags);
+    const { trials, regression: saved, otherChoices } = outcome.plan;
+    const isSmall = trials !== undefined || basename(dirname(source)) === "regressions";
     const [text, command] =
-      failures.length === 0 || problem !== null || looksLikeTrace(source)
+      failures.length === 0 || problem !== null || looksLikeTrace(source) || (isSmall && saved === undefined)
         ? ["To see the run as a diagram:", `${own} --open`]
-        : outcome.plan.trials !== undefined && outcome.plan.regression !== undefined
+        : isSmall && runsPrograms(outcome.plan)
           ? ["After you have changed the code, check your fix:", verify]
-          : outcome.plan.otherChoices === "mildest" || outcome.plan.trials !== undefined
+          : otherChoices === "mildest"
             ? ["To see the steps that led to it:", own.replace(" replay ", " explain ")]
             : [
                 "To reduce the run to the operations and faults that matter:",

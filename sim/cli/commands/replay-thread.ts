@@ -44,7 +44,7 @@ process.on("uncaughtException", (error) => {
   process.exit(1);
 });
 post({ kind: "started" });
-const action = toAction((context) => replayPlan(context, flags, words, watchdog));
-await action.call({ process: process as CliProcess, takeOver() {} });
+const action = toAction((context, given: typeof flags) => replayPlan(context, given, words, watchdog));
+await action.call({ process: process as CliProcess, takeOver() {} }, flags);
 // Exit explicitly, because user code may have left a server or timer running.
 process.exit();

@@ -1,21 +1,18 @@
 import { basename, join, resolve } from "node:path";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
-import { findingCommand } from "../../campaign/report/campaign/cases.ts";
 import {
   findingNextLines,
   renderCampaign,
   type TerminalOptions,
 } from "../../campaign/report/campaign/terminal.ts";
 import { commandLine } from "../../campaign/report/text/command-line.ts";
-import type { Page } from "../../campaign/report/text/page.ts";
-import { nextLines } from "../../campaign/report/text/screen.ts";
+import { type Page, plainPage } from "../../campaign/report/text/page.ts";
+import { nextLines, SCREEN } from "../../campaign/report/text/screen.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { campaignSummary } from "../../campaign/report/campaign/findings.ts";
 import { isFailure, isOutOfTime } from "../../campaign/report/campaign/verdict.ts";
 import type { WorkerPool } from "../../campaign/search/worker-pool.ts";
-import { expectedViolations, type IsExpected } from "../../engine/registry/expected-violations.ts";
-import { rowFindings } from "../../campaign/search/findings.ts";
-import { rowOf, type SeedResults } from "../../campaign/search/ledger.ts";
+import { expectedViolations } from "../../engine/registry/expected-violations.ts";
 import { countSeeds, type SeedRange, SEEDS_MAX, seedsOfShard } from "../../engine/registry/job.ts";
 import { compareWith, knownIn } from "../../campaign/search/document/baseline.ts";
 import {
@@ -28,6 +25,8 @@ import { EXIT, type ExitCode } from "../exit-code.ts";
 import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { scenarioWordOf } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
+import { heldNoteLines } from "../notes.ts";
+import { createAnnouncer } from "./announce-failures.ts";
 import { bareRunLines, nearbyScenarios } from "./bare-run.ts";
 import { documentIn } from "./document-file.ts";
 import type { FileJob } from "./campaign-jobs.ts";
@@ -63,7 +62,9 @@ export async function runScenarios(
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
   const page = screenFor(process, flags);
+  const known = knownIn(baseline);
   const isExpected = expectedViolations(registry, flags.strict);
+  const { announce, printed } = createAnnouncer(context, flags.json ? plainPage : page, isExpected, known);
   const regressions = await regressionsFor(prepared.outline ?? prepared.jobs, flags, words, process.cwd());
   const checkpoints = createCheckpoints(flags.output ?? [], (ran: Omit<FinishedCampaign, "exitCode">) => {
     const document = campaignDocument(ran, prepared, flags, regressions.length);
@@ -82,9 +83,9 @@ export async function runScenarios(
       begun,
       budget,
       hasServices,
-      known: knownIn(baseline),
+      known,
       executor,
-      failureOf: (job, results) => failureLines(job, results, isExpected),
+      announceFailures: announce,
       keep: (soFar) => checkpoints.write(soFar),
     });
   });
@@ -111,21 +112,16 @@ export async function runScenarios(
   const document = { ...searched, ...(diagnoses.length > 0 && { diagnoses }) };
   const comparison = compareWith(document, baseline);
   const details = await detailsOf(document);
-  const shown = {
-    document,
-    comparison,
-    invariantFiles,
-    findingFiles,
-    ...scenarioNaming(prepared, flags, process.cwd()),
-  };
-  printLines(stdout, renderCampaign(shown, page, details));
+  const naming = scenarioNaming(prepared, flags, process.cwd());
+  const shown = { document, comparison, invariantFiles, findingFiles, printed, ...naming };
+  const body = renderCampaign(shown, page, details);
+  printLines(stdout, body);
   const saved = await saveFindings(context, plans, flags);
   const report = { document, comparison, pageFolders: flags.html ? [flags.reports] : [] };
   const index = { format: "html", file: join(flags.reports, "index.html") } as const;
   const oneSeed = oneSeedRemark(process.argv);
   const hasIndex = hasServices && flags.html && (await writeOutputs(context, [index], report));
-  printLines(stdout, [
-    "",
+  printClosing(context, page, printed.lineCount + body.length, [
     ...saved,
     ...(hasIndex ? [visible(`The report of the campaign: ${index.file}`)] : []),
     ...oneSeed.map((line) => page.style.notable(line)),
@@ -142,6 +138,22 @@ export async function runScenarios(
   if (ran.exitCode !== null) return ran.exitCode;
   if (isFailure(document, comparison)) return EXIT.violation;
   return isWritten && outOfTime === null ? EXIT.ok : EXIT.usage;
+}
+
+/** The lines that are kept free for the first note, the seeds and the saved plans, which come before the search. */
+const OPENING_LINES = 4;
+
+/** Prints the notes on the service for which the screen still has room, and then the closing lines. */
+function printClosing(
+  { process }: CliContext,
+  page: Page,
+  printedCount: number,
+  closing: readonly string[],
+): void {
+  const usedCount = OPENING_LINES + printedCount + 1 + closing.join("\n").split("\n").length;
+  printLines(process.stdout, [""]);
+  printLines(process.stderr, heldNoteLines(SCREEN.lineCount - usedCount, page));
+  printLines(process.stdout, closing);
 }
 
 async function prepare(
@@ -192,7 +204,20 @@ function nextStepLines(
       `${Math.ceil((flags.timeBudget ?? 0) / 15_000)}m`,
     );
   // The seeds of a service's searches are pairs of requests, which have all been tried.
-  if (rows.some(({ scenario }) => isTrialScenario(scenario))) return [];
+  if (rows.length > 0 && rows.every(({ scenario }) => isTrialScenario(scenario))) {
+    const command = commandLine([
+      "npx",
+      "cache-sim",
+      "run",
+      "--system",
+      flags.system ?? "",
+      "--time-budget",
+      "2m",
+    ]);
+    return argv.some(isTrialScenario)
+      ? nextLines("To look for the other kinds of bugs too:", command, page)
+      : [];
+  }
   const last = flags.seeds.last + Math.max(20, 4 * countSeeds(flags.seeds));
   return last > SEEDS_MAX
     ? []
@@ -260,17 +285,6 @@ function campaignDocument(
     isExpected: expectedViolations(registry, flags.strict),
     systems: registry.systems,
   });
-}
-
-/** Names each failure among these results, with its replay command. */
-function failureLines(job: FileJob, { tally }: SeedResults, isExpected: IsExpected): string[] {
-  return rowFindings(rowOf(job, tally, false), isExpected)
-    .filter((each) => !each.isExpected)
-    .map((each) =>
-      job.trials?.isCut === true
-        ? `${visible(each.name)} failed. The report will name the plan that replays it.`
-        : `${visible(each.name)} failed: ${findingCommand(each, job.file, job.invariantFiles)}`,
-    );
 }
 
 /**

@@ -85,7 +85,7 @@ async function verifyFindings(
       const finding = await written(saved, verified, { reports: flags.reports, regressionFile, problems });
       findings.push(finding);
       work.clear();
-      if (!flags.json) printLines(stdout, renderVerified(finding, page));
+      if (!flags.json) printLines(stdout, renderVerified(finding, page, findings.slice(0, -1)));
     }
   } finally {
     work.release();

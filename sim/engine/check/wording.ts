@@ -38,3 +38,9 @@ export function listed(items: readonly string[]): string {
   if (items.length <= 1) return items.join("");
   return `${items.slice(0, -1).join(", ")} and ${items.at(-1)}`;
 }
+
+/** Joins the first names with commas, and counts the others. */
+export function shortList(names: readonly string[], countMax = 8): string {
+  const rest = names.length - countMax;
+  return names.slice(0, countMax).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
+}

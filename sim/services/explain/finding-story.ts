@@ -7,9 +7,13 @@ import type { Replay } from "../../engine/trace/replay.ts";
 import { callStory } from "./call-story.ts";
 import { type FindingStory, ownStoryOf } from "../../campaign/search/diagnosis.ts";
 import { plainPage } from "../../campaign/report/text/page.ts";
+import { SCREEN } from "../../campaign/report/text/screen.ts";
 import { describeCalls } from "./described-calls.ts";
 import { stepLines } from "./render-calls.ts";
 import type { Pattern } from "../../campaign/explain/story-of-calls.ts";
+
+/** With the indentation of a report, the steps fit the width of the default output. */
+const STEP_WIDTH = SCREEN.width - 2;
 
 /** Explains a violation. Its cause counts as certain only if an error was thrown, since correct runs show odd patterns too. */
 export function findingStory(replay: Replay, violation: Violation): FindingStory {
@@ -29,7 +33,7 @@ export function findingStory(replay: Replay, violation: Violation): FindingStory
   return {
     ...own,
     source: source && { file: source.file, line: source.line },
-    steps: stepLines(steps, plainPage).map((line) => line.slice(2)),
+    steps: stepLines(steps, { ...plainPage, width: STEP_WIDTH }).map((line) => line.slice(2)),
     explanation: isExplained ? (observation?.text ?? null) : null,
     isCertain: thrownAt !== null,
     ...(kind !== undefined && { kind }),

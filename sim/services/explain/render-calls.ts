@@ -12,25 +12,30 @@ import { openingSteps } from "../../campaign/report/page/opening-steps.ts";
 
 const TEXT_WIDTH_MIN = 40;
 
-export function renderCallStory(story: CallStory, page: Page, isFull = true): string[] {
+export function renderCallStory(story: CallStory, page: Page): string[] {
   const { steps, observation, alternatives } = describeCalls(story);
-  const { style, width } = page;
-  const shown = isFull
-    ? steps
-    : openingSteps(steps, ({ call }) => observation?.calls.includes(call ?? -1) === true);
+  const { style, width, isBrief = false } = page;
+  const shown = isBrief
+    ? openingSteps(steps, ({ call }) => observation?.calls.includes(call ?? -1) === true)
+    : steps;
   const folded = steps.length - shown.length;
   const order = observation?.kind === "race" ? "answered" : "sent";
   const places = (observation?.stacks ?? []).map((stack) => {
     const [, ...callers] = new Set(stack.map(lineText));
     return visible([`  ${stack[0]?.file}:${stack[0]?.line}`, ...callers].join(", from "));
   });
-  return [
-    style.strong(`Calls that match the violation, by time ${order} in ms (replay --print calls lists all)`),
+  const finding = observation === null ? [] : wrap(visible(observation.text), width).map(style.notable);
+  const table = [
     ...stepLines(shown, page),
     ...(folded === 0 ? [] : [style.faint(`--full shows ${counted(folded, "more step")}`)]),
-    ...(observation === null
-      ? []
-      : ["", ...wrap(visible(observation.text), width).map(style.notable), ...places]),
+  ];
+  // The observation comes first by default, because the end of the story is cut if the screen is full.
+  if (isBrief)
+    return [...finding, style.strong("What happened (time in ms, machine, request, source line):"), ...table];
+  return [
+    style.strong(`Calls that match the violation, by time ${order} in ms (replay --print calls lists all)`),
+    ...table,
+    ...(observation === null ? [] : ["", ...finding, ...places]),
     ...alternatives.flatMap(({ text }) => wrap(visible(`Also seen: ${text}`), width).map(style.faint)),
   ];
 }

@@ -1,10 +1,9 @@
 /** Works out what a fresh checkout, such as the one in CI, will lack because git ignores it. */
-import { counted } from "../../engine/check/wording.ts";
+import { counted, shortList } from "../../engine/check/wording.ts";
 import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { type Writes, writesOf } from "../machine-file/tested/writes.ts";
 import { readFiles } from "../nodejs/files/inputs.ts";
 import { basename, dirname, isOfSimulator, join, relative, resolve } from "../nodejs/host/paths.ts";
-import { listed } from "../workloads/generated-workload.ts";
 import { secretsFileOf } from "./code-text.ts";
 import { isFile } from "./draft.ts";
 import { type Proof, prove } from "./prove.ts";
@@ -29,12 +28,12 @@ export async function needsOfNewCheckout(file: string, text: string, proof: Proo
     ...lossLines(
       writesOf(proof.outcomes),
       writesOf(bare.outcomes),
-      listed(values.map((path) => relative(root, path))),
+      shortList(values.map((path) => relative(root, path))),
     ),
     ...(text.includes(secrets) ? [`${secrets.slice(2)}, which the machine file reads`] : []),
     ...(ignored.length === 0
       ? []
-      : [`possibly these files, which were read here and which git ignores: ${listed(ignored)}`]),
+      : [`possibly these files, which were read here and which git ignores: ${shortList(ignored)}`]),
   ];
 }
 
@@ -44,7 +43,9 @@ function lossLines(here: Writes, there: Writes, values: string): string[] {
     causes.flatMap(({ operations }) => operations.map(({ label }) => label));
   const lost = failedIn(there).filter((label) => !failedIn(here).includes(label));
   const which =
-    lost.length === 0 ? "" : ` Or put values that may be public into the request file, for ${listed(lost)}`;
+    lost.length === 0
+      ? ""
+      : ` Or put values that may be public into the request file, for ${shortList(lost)}`;
   return [
     `${values}: without it ${there.workedCount} of ${counted(here.count, "writing operation")} ${there.workedCount === 1 ? "works" : "work"}, and run fails.${which}`,
   ];

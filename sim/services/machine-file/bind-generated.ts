@@ -91,8 +91,8 @@ export async function bindGenerated(
     shortfall: shortfall && `${file}: ${shortfall}`,
     startupMs: (subject) => Promise.resolve(startups.get(variantOf(deployment, subject)) ?? 0),
     notes: [
-      ...(system.notes ?? []),
       ...[...workload.notes, ...new Set([...crashes.values()].flat())].map((note) => `${file}: ${note}`),
+      ...(system.notes ?? []),
     ],
     workload: {
       ...system.workload,

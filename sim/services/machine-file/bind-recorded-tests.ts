@@ -183,7 +183,7 @@ export async function bindRecordedTests(
         `workingWrites expects ${workingWrites} writing routes to work in a replay, so a run would test less. Record the tests again. If a route was removed on purpose, set workingWrites: ${workedCount}`;
   const bound: ProgramSystem = {
     ...system,
-    notes: [...(system.notes ?? []), ...notes],
+    notes: [...notes, ...(system.notes ?? [])],
     ...(shortfall && { shortfall: `${file}: ${[shortfall, ...summary.notes].join("; ")}` }),
     startupMs: () => Promise.resolve(found.readyMs),
   };

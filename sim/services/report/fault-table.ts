@@ -5,7 +5,6 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
 import { titledLines } from "../../campaign/report/text/columns.ts";
 import type { Page } from "../../campaign/report/text/page.ts";
-import { counted } from "../../campaign/report/text/units.ts";
 import { visibleAtMost } from "../../campaign/report/text/visible.ts";
 import { wrap } from "../../campaign/report/text/wrap.ts";
 import { cell } from "../../campaign/report/campaign/markdown.ts";
@@ -19,7 +18,6 @@ export interface FaultTable {
 }
 
 const FAULT_LEGEND = "Faults handled correctly / faults tried; ! marks a failure, ? a warning, - not tried";
-const ROWS_MAX = 12;
 const REQUEST_WIDTH_MAX = 44;
 
 type Counts = Pick<FaultCount, "held" | "warned" | "failed">;
@@ -52,18 +50,16 @@ export function faultCellText(count: Counts | undefined): string {
   return `${held}/${held + warned + failed}${["", " ?", " !"][severityOf([count])]}`;
 }
 
-export function renderFaultTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[] {
+export function renderFaultTables(rows: readonly CampaignRow[], page: Page): string[] {
+  if (page.isBrief === true) return [];
   const { style, width } = page;
   const styleOf = (count: FaultCount | undefined) =>
     count === undefined ? style.faint : [undefined, style.notable, style.bad][severityOf([count])];
   return faultTablesOf(rows).flatMap(({ subject, faults, rows: all }, _, tables) => {
-    const shown = isFull ? all : all.slice(0, ROWS_MAX);
-    const lines = shown.map(({ request, cells }) => [
+    const lines = all.map(({ request, cells }) => [
       visibleAtMost(request, REQUEST_WIDTH_MAX),
       ...cells.map((count) => ({ text: faultCellText(count), set: styleOf(count) })),
     ]);
-    const rest =
-      all.length > shown.length ? `; --full has ${counted(all.length - shown.length, "more request")}` : "";
     return [
       "",
       ...titledLines(
@@ -71,7 +67,7 @@ export function renderFaultTables(rows: readonly CampaignRow[], isFull: boolean,
         lines,
         page,
       ),
-      ...wrap(FAULT_LEGEND + rest, width).map(style.faint),
+      ...wrap(FAULT_LEGEND, width).map(style.faint),
     ];
   });
 }

@@ -1,4 +1,5 @@
 /** Summarizes what a service campaign did and did not test. Every report format shows this next to its verdict. */
+import { shortList } from "../../engine/check/wording.ts";
 import { subjectName } from "../../engine/contract/subject.ts";
 import { mergeRoutes, mergeTested } from "../../engine/contract/tested.ts";
 import { isTrialCheck, isTrialScenario, type RaceCount, UNSURVEYED } from "../../campaign/trials/trials.ts";
@@ -6,10 +7,15 @@ import { groupBy, pushTo } from "../../engine/kernel/collections.ts";
 import { BUG_KINDS } from "../machine-file/tested/bug-kinds.ts";
 import type { ListedTested } from "../../campaign/search/document/document.ts";
 import type { CampaignRow } from "../../campaign/search/ledger.ts";
+import { type Page, plainPage } from "../../campaign/report/text/page.ts";
+import { wrap, wrapPhrases } from "../../campaign/report/text/wrap.ts";
 import { count, span } from "../../campaign/report/text/units.ts";
 import { type TrialCounts, trialCountsOf, unracedIn } from "../../campaign/trials/trial-tally.ts";
 
 const NAMES_MAX = 8;
+const LIST_LINES_MAX = 2;
+const UNTESTED_PAIRS =
+  "Not tried, since they never overlapped or gave no stable result in sequence: some pairs with ";
 /** Reported as untested if some runs skip the service's first startup by beginning from its saved state. */
 const FIRST_START = "bugs in the first start";
 
@@ -104,21 +110,37 @@ function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   };
 }
 
-/** Returns the summary as plain text. A line that applies to only some variants names them. */
-export function testedLines(rows: readonly CampaignRow[]): string[] {
+/**
+ * Returns the summary as plain text. A line that applies to only some variants names them.
+ * @param page if it is brief, the figures share their lines, and each list is cut to two lines
+ */
+export function testedLines(rows: readonly CampaignRow[], page: Page = plainPage): string[] {
   const hasOnlySearches = rows.every(({ scenario }) => isTrialScenario(scenario));
-  const tested = listedTested(rows).map((each) =>
-    hasOnlySearches ? withRandomFaultKindsJoined(each) : each,
-  );
+  const tested = listedTested(rows).map((each) => ({
+    ...(hasOnlySearches ? withRandomFaultKindsJoined(each) : each),
+    ...neverWorkedIn(each, rows),
+  }));
   // If time ran out before any run finished, the searches may still have results, so report their progress instead.
-  return tested.length === 0 ? trialLines(rows) : [...linesOf(PARTS, tested), ...unchangedLines(rows)];
+  return tested.length === 0
+    ? trialLines(rows, page)
+    : [...linesOf(PARTS, tested, page), ...unchangedLines(rows)];
+}
+
+/** Separates the requests that the service rejected from those that it accepted without a visible effect. */
+function neverWorkedIn({ policy, neverWorked = [] }: ListedTested, rows: readonly CampaignRow[]) {
+  const routes = mergeRoutes(rows.flatMap((row) => (row.policy === policy ? (row.tally.routes ?? []) : [])));
+  const withoutEffect = routes.flatMap(({ request, refusals }) =>
+    refusals.some(({ status }) => status === "no-effect") ? request : [],
+  );
+  return { withoutEffect, rejected: neverWorked.filter((request) => !withoutEffect.includes(request)) };
 }
 
 /** Returns only the progress of the race, partial-failure and scale-out searches. */
-export const trialLines = (rows: readonly CampaignRow[]): string[] => [
+export const trialLines = (rows: readonly CampaignRow[], page: Page = plainPage): string[] => [
   ...linesOf(
     [...HEADLINE_PARTS, ...TRIAL_PARTS],
     [...groupBy(rows, ({ policy }) => policy)].map(([policy, own]) => ({ policy, ...searchedIn(own) })),
+    page,
   ),
   ...unchangedLines(rows),
 ];
@@ -133,52 +155,88 @@ function unchangedLines(rows: readonly CampaignRow[]): string[] {
   });
 }
 
-type Part<T = ListedTested> = (tested: T) => string | null;
+/** A line that lists names. It is left out if there are none. */
+interface NameList {
+  readonly title: string;
+  readonly names?: readonly string[] | undefined;
+  /** The whole list as text. Default: all names. */
+  readonly text?: string;
+}
+
+/** Returns a figure as a string, or a list. */
+type Part<T> = (tested: T, isBrief: boolean) => string | NameList | null;
 
 function linesOf<T extends { readonly policy: string }>(
   parts: readonly Part<NoInfer<T>>[],
   all: readonly T[],
+  page: Page,
 ): string[] {
-  return parts.flatMap((part) => {
+  const { isBrief = false, width } = page;
+  const figures: string[] = [];
+  const lines = parts.flatMap((part) => {
     const subjects = new Map<string, string[]>();
+    let isFigure = false;
     for (const each of all) {
-      const line = part(each);
+      const own = part(each, isBrief);
+      if (typeof own === "string") isFigure = true;
+      const line = typeof own === "string" || own === null ? own : listText(own, page);
       if (line !== null) pushTo(subjects, line, subjectName(each.policy));
     }
-    return [...subjects].map(([line, names]) =>
+    const texts = [...subjects].map(([line, names]) =>
       names.length === all.length ? line : `${line} (${shortList(names)})`,
     );
+    if (!isBrief || !isFigure) return texts;
+    figures.push(...texts.map((text) => `${text}.`));
+    return [];
   });
+  return [...wrapPhrases(figures, width), ...lines];
 }
 
+function listText({ title, names = [], text = names.join(", ") }: NameList, page: Page): string | null {
+  if (names.length === 0) return null;
+  let [line, shownCount] = [title + text, Math.min(names.length, page.width)];
+  const isTooLong = (): boolean => page.isBrief === true && wrap(line, page.width).length > LIST_LINES_MAX;
+  while (shownCount > 0 && isTooLong()) line = title + shortList(names, shownCount--);
+  return line;
+}
+
+const shortNames = (title: string, names: readonly string[] = []): NameList => ({
+  title,
+  names,
+  text: shortList(names),
+});
+
 const HEADLINE_PARTS: readonly Part<Searched>[] = [
-  ({ searchedWriteCount, notSearched = [] }) =>
+  ({ searchedWriteCount, notSearched = [] }, isBrief) =>
     searchedWriteCount === undefined
       ? null
-      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)} (sign-ups, logins and account deletions are usually not counted)`,
-  ({ notSearched = [] }) => (notSearched.length === 0 ? null : `Not searched: ${notSearched.join(", ")}`),
+      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)} ${isBrief ? "routes" : "(sign-ups, logins and account deletions are usually not counted)"}`,
+  ({ notSearched }) => ({ title: "Not searched: ", names: notSearched }),
 ];
 
 const TRIAL_PARTS: readonly Part<Searched>[] = [
   ({ races }) =>
     races === undefined
       ? null
-      : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} orders`,
-  ({ races: { obligations } = {} }) => {
-    if (obligations === undefined) return null;
+      : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} interleavings`,
+  ({ races: { obligations } = {} }, isBrief) => {
+    if (obligations === undefined || isBrief) return null;
     const raced = obligations.filter(
       ({ why, pairs, pairsInAll }) => why === undefined && pairs === pairsInAll,
     );
-    return `Obligations: raced ${count(raced.length)} of ${count(obligations.length)} (each is a route that reads a table and then writes it)`;
+    return `Routes that read a table and then write it: raced ${count(raced.length)} of ${count(obligations.length)} (counted once for each table)`;
   },
-  ({ races }) => {
-    const unraced = unracedIn(races).map(({ request, table, why }) => `${request} on ${table}: ${why}`);
-    return unraced.length === 0 ? null : `Not raced: ${unraced.join("; ")}`;
-  },
-  ({ races: { skipped = [] } = {} }) => {
-    const routes = new Set(skipped.flatMap(({ request, why }) => (why === UNSURVEYED ? request : [])));
-    return routes.size === 0 ? null : `Not raced, ${UNSURVEYED}: ${[...routes].join(", ")}`;
-  },
+  ({ races }) => ({
+    title: "Not raced: ",
+    names: [...new Set(unracedIn(races).map(({ request }) => request))],
+    text: unracedIn(races)
+      .map(({ request, table, why }) => `${request} on ${table}: ${why}`)
+      .join("; "),
+  }),
+  ({ races: { skipped = [] } = {} }) => ({
+    title: `Not raced, ${UNSURVEYED}: `,
+    names: [...new Set(skipped.flatMap(({ request, why }) => (why === UNSURVEYED ? request : [])))],
+  }),
   ({ faults }) =>
     faults === undefined
       ? null
@@ -189,52 +247,48 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
       : `Scale-out: compared ${count(scaleOut.pairs)} of ${count(scaleOut.pairsInAll)} sequences of requests on one instance and on two${scaleOut.watchedMs === undefined ? "" : `, and jobs for ${span(scaleOut.watchedMs)}`}`,
 ];
 
-const PARTS: readonly Part[] = [
+const PARTS: readonly Part<ListedTested & ReturnType<typeof neverWorkedIn>>[] = [
   ...HEADLINE_PARTS,
-  ({ operationCount, workedCount, writeCount, workedWriteCount }) =>
-    `Operations that worked: ${count(workedCount)} of ${count(operationCount)}; ` +
-    (writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`),
-  ({ neverWorked }) => (neverWorked === undefined ? null : `Never worked: ${shortList(neverWorked)}`),
-  ({ neverSent }) => (neverSent === undefined ? null : `Never sent: ${withAllWrites(neverSent)}`),
+  ({ operationCount, workedCount, writeCount, workedWriteCount, rejected }) => {
+    // A request that never worked is not always among the operations that clients choose from.
+    const total = Math.max(operationCount, workedCount + rejected.length);
+    const writes =
+      writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`;
+    return `Operations that worked: ${count(workedCount)} of ${count(total)}; ${writes}`;
+  },
+  ({ rejected }) => shortNames("Never worked: ", rejected),
+  ({ withoutEffect }) => shortNames("Accepted by the service, but no effect was seen: ", withoutEffect),
+  ({ neverSent = [] }) => ({ title: "Never sent: ", names: neverSent, text: withAllWrites(neverSent) }),
   ...TRIAL_PARTS,
-  ({ races }) => untestedPairsLine(races?.table ?? []),
-  ({ scaleOut }) => {
-    const requests = (scaleOut?.table ?? []).flatMap(({ request, untested }) =>
-      untested > 0 ? request : [],
-    );
-    return requests.length === 0
-      ? null
-      : `Not compared on two instances: sequences with ${shortList(requests)}`;
+  ({ races }) => shortNames(UNTESTED_PAIRS, untestedIn(races?.table)),
+  ({ scaleOut }) => shortNames("Not compared on two instances: sequences with ", untestedIn(scaleOut?.table)),
+  ({ races, faults }) =>
+    shortNames(
+      "Not tested, since no request reached them without a fault: the writes at ",
+      (races ?? faults)?.unreached,
+    ),
+  ({ lookedFor, invariants }) => {
+    const names = [
+      ...lookedFor,
+      ...(invariants.length === 0 ? [] : [`violations of ${shortList(invariants)}`]),
+    ];
+    return { title: "Looked for: ", names: names.length === 0 ? ["nothing"] : names };
   },
-  ({ races, faults }) => {
-    const { unreached } = races ?? faults ?? {};
-    return unreached === undefined
-      ? null
-      : `Not reached without faults: the writes at ${shortList(unreached)}`;
-  },
-  ({ lookedFor, invariants }) =>
-    `Looked for: ${[...lookedFor, ...(invariants.length === 0 ? [] : [`violations of ${shortList(invariants)}`])].join(", ") || "nothing"}`,
-  ({ notLookedFor, invariants }) =>
-    notLookedFor.length === 0
-      ? null
-      : `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: ${notLookedFor.join(", ")}`,
+  ({ notLookedFor, invariants }) => ({
+    title: `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: `,
+    names: notLookedFor,
+  }),
 ];
 
-export function untestedPairsLine(table: readonly RaceCount[]): string | null {
-  const requests = table.filter(({ untested }) => untested > 0).map(({ request }) => request);
-  return requests.length === 0
-    ? null
-    : `Not tried: pairs with ${shortList(requests)} that never overlapped, or whose sequential orders fail or give different responses when repeated`;
-}
+const untestedIn = (table: readonly RaceCount[] = []): string[] =>
+  table.flatMap(({ request, untested }) => (untested > 0 ? request : []));
+
+export const untestedPairsLine = (table: readonly RaceCount[]): string | null =>
+  listText(shortNames(UNTESTED_PAIRS, untestedIn(table)), plainPage);
 
 /** Shortens a list of requests by dropping only reads, because any write might be the one that a pull request added. */
 function withAllWrites(requests: readonly string[]): string {
   if (requests.length <= NAMES_MAX) return shortList(requests);
   const writes = requests.filter((request) => !/^(?:GET|HEAD) /.test(request));
   return shortList([...new Set([...writes, ...requests])], Math.max(NAMES_MAX, writes.length));
-}
-
-function shortList(names: readonly string[], countMax = NAMES_MAX): string {
-  const rest = names.length - countMax;
-  return names.slice(0, countMax).join(", ") + (rest > 0 ? ` and ${count(rest)} more` : "");
 }

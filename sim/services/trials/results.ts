@@ -2,12 +2,13 @@
 import type { SourceLine } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { isCauseText, isCoveredBy } from "../../campaign/trials/trial-cause.ts";
-import type {
-  FaultCount,
-  TrialFault,
-  TrialPair,
-  RaceCount,
-  SuspectTrial,
+import {
+  ADVICE,
+  type FaultCount,
+  type TrialFault,
+  type TrialPair,
+  type RaceCount,
+  type SuspectTrial,
 } from "../../campaign/trials/trials.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import { ruleNotes } from "./rule-reference.ts";
@@ -113,8 +114,8 @@ export function trialFinding({ source, notes, repairs, accept, ...rest }: Findin
     ...(source && { source: { file: source.file, line: source.line } }),
     notes: [
       ...notes,
-      `Usual repairs: ${repairs}.`,
-      `To accept it, add to the machine file: ${accept}.`,
+      `${ADVICE.repair}${repairs}.`,
+      `${ADVICE.accept} as intended, add to your .sim.ts file: ${accept}.`,
       ...ruleNotes(rest.invariant, rest.rule),
     ],
   };
@@ -127,7 +128,7 @@ export const settingText = (field: string, name: string, list = "accept"): strin
 /** Wraps a finding as a test result. @param subject what was tested, for the warning shown if a rerun does not fail */
 export function reported(finding: TrialFinding, isFailure: boolean, subject?: string): TriedPair {
   const { cause = "", rule, summary } = finding;
-  const suspicion = `${subject} broke the rule ${rule} in a search, but not in a run of its own.`;
+  const suspicion = `${subject} broke the rule ${rule} during the search, but not when it was repeated on a fresh system.`;
   return {
     orderCount: 1,
     cause,
@@ -137,7 +138,7 @@ export function reported(finding: TrialFinding, isFailure: boolean, subject?: st
 }
 
 export const unconfirmedText = (name: string, rule: string): string =>
-  `A trial of ${name} broke the rule ${rule}, but the run from boot did not. So it is neither a finding nor clean.`;
+  `A test of ${name} broke the rule ${rule}, but not when it was repeated on a fresh system. It counts neither as a failure nor as a pass.`;
 
 /** Builds the counts for a single injected fault. @param verdict null if the service handled the fault correctly */
 export function faultCount(

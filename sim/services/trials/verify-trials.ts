@@ -31,7 +31,12 @@ const ACCEPTED: Conclusion = {
 
 /** The words that each scenario uses in the output for what it has tested. */
 const UNITS = {
-  [RACES]: { trial: "order", within: "in", pair: "pair", scope: "of requests with the finding's operations" },
+  [RACES]: {
+    trial: "interleaving",
+    within: "in",
+    pair: "pair",
+    scope: "of requests with the finding's operations",
+  },
   [PARTIAL_FAILURES]: {
     trial: "fault",
     within: "at",

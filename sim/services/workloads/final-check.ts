@@ -133,7 +133,7 @@ function lostWrite(
     check: result === "shown" ? "deleted-stays-deleted" : "created-stays-readable",
     route: write.label,
     summary: `${write.request} was acknowledged with ${write.status} (${write.operation}), but at the end ${read.request} ${READ_RESULTS[result]}`,
-    note: `The last answer: ${read.response}`,
+    note: `The last response to that read: ${read.response}`,
     operations: [creator ?? [], write.operation].flat(),
   };
 }
@@ -142,6 +142,6 @@ const lastingFailure = ({ label, request, response }: Quoted): Problem => ({
   check: "no-lasting-5xx",
   route: label,
   summary: `${request} kept failing until the end, when no fault was active`,
-  note: `The last answer: ${response}`,
+  note: `The last response to that read: ${response}`,
   operations: [],
 });

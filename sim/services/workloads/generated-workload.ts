@@ -1,5 +1,6 @@
 /** Workloads that are generated from a project's API description, recordings or tests, instead of being written by hand. */
 import type { z } from "zod";
+import { shortList } from "../../engine/check/wording.ts";
 import type { Data } from "../../engine/contract/history.ts";
 import type { Invariant } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
@@ -203,16 +204,8 @@ export const withFinalCheck = (plan: Plan, machine: string): Plan =>
 export const wildcardOf = (pattern: string): RegExp =>
   new RegExp(`^${pattern.replaceAll(/[^\w*]/g, "\\$&").replaceAll("*", ".*")}$`);
 
-const NAMES_SHOWN = 8;
-
-/** Joins names with commas, and shortens a long list with "and N more". */
-export function listed(names: readonly string[]): string {
-  const rest = names.length - NAMES_SHOWN;
-  return names.slice(0, NAMES_SHOWN).join(", ") + (rest > 0 ? ` and ${rest} more` : "");
-}
-
 export const noteOf = (text: string, names: readonly string[]): string[] =>
-  names.length === 0 ? [] : [`${text}: ${listed(names)}`];
+  names.length === 0 ? [] : [`${text}: ${shortList(names)}`];
 
 /** Merges the notes of all variants. A note that applies to only some variants is prefixed with the variant's name. */
 export function notesOf<T>(

@@ -248,7 +248,8 @@ export const system = defineSystem({
         "name: brief\nstory: Brief.\nworkload: { clients: 1, operations: 1 }\n",
       );
       const out = words.startsWith("run") ? ["--reports", folderOf({})] : [];
-      const command = [...words.split(" "), scenario, "--system", file, ...out];
+      const full = /^(?:run|replay|explain|shrink)\b/.test(words) ? ["--full"] : [];
+      const command = [...words.split(" "), scenario, "--system", file, ...out, ...full];
       const { stderr } = await cli(command);
       expect(stderr.split("\n").filter((line) => line.includes("system.machines.db"))).toEqual([
         `${file}: system.machines.db: skipped in ${schema}: 1.down.sql (down migrations)`,

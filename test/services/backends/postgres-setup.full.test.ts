@@ -50,7 +50,17 @@ test("each PGlite run starts from what setup committed, and the report lists PGl
     const { outcome } = await runCalls(await load(file), file, calls);
     expect(outcome.record.history.map(({ output }) => output)).toEqual([[], rows, "0A000"]);
   }
-  const { stdout } = await cliInProcess(["run", "calm", "--system", file, "--seed", "1", "--workers", "1"]);
+  const { stdout } = await cliInProcess([
+    "run",
+    "calm",
+    "--full",
+    "--system",
+    file,
+    "--seed",
+    "1",
+    "--workers",
+    "1",
+  ]);
   expect(stdout.replaceAll("\n", " ")).toMatch(/Not looked for: .*races between transactions \(PGlite/);
 });
 

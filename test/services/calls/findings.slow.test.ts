@@ -30,7 +30,9 @@ async function run(cwd: string, ...words: string[]) {
     "--run-limit",
     "10m",
   ];
-  const { stdout } = await cli(["run", ...words, ...flags, "--output", "json=report.json"], { cwd });
+  const { stdout } = await cli(["run", ...words, ...flags, "--full", "--output", "json=report.json"], {
+    cwd,
+  });
   const { findings = [] } = readDocument(join(cwd, "report.json"));
   return { stdout, findings };
 }

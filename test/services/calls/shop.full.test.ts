@@ -44,8 +44,8 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
     async () => {
       const whole = fileOf("whole.plan.json", JSON.stringify(runOf(invariant).plan));
       const plan = fileOf("shrunk.plan.json", "");
-      const shrunk = await cli(["shrink", whole, "--invariant", invariant, "--out", plan]);
-      const explained = await cli(["explain", plan, "--invariant", invariant, "--runs", "1"]);
+      const shrunk = await cli(["shrink", whole, "--invariant", invariant, "--out", plan, "--full"]);
+      const explained = await cli(["explain", plan, "--invariant", invariant, "--runs", "1", "--full"]);
       for (const { stdout } of [shrunk, explained])
         expect(stdout.split("Also seen")[0]).toMatch(repairedLines(invariant));
       expect(explained.stdout).not.toContain("had heard of it");

@@ -1,6 +1,7 @@
 /** What the verdict says of the operations that did not work. */
 import { expect, test } from "vitest";
 import { testedLines } from "../../../sim/services/report/tested.ts";
+import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
 
@@ -65,4 +66,30 @@ test("the summary counts a write route once even if two searches tested it, and 
     "Writes searched: 2 of 3 (sign-ups, logins and account deletions are usually not counted)",
     "Not searched: POST /b",
   ]);
+});
+
+test("the total of operations includes a request that never worked, even if clients never choose it", () => {
+  const row = rowOf(["GET /a"], ["POST /b"], ["GET /a", "POST /b"]);
+  const tally = { ...row.tally, tested: { ...row.tally.tested, operations: ["GET /a"] } };
+  expect(testedLines([{ ...row, tally } as CampaignRow]).slice(0, 2)).toEqual([
+    "Operations that worked: 1 of 2; no write was seen",
+    "Never worked: POST /b",
+  ]);
+});
+
+test("a request that was accepted without a visible effect is not said to have never worked", () => {
+  const row = rowOf(["POST /b"], [], ["POST /b"]);
+  const routes = [
+    { request: "POST /b", hasWorked: false, refusals: [{ status: "no-effect", count: 1, example: "" }] },
+  ];
+  expect(testedLines([{ ...row, tally: { ...row.tally, routes } }]).slice(0, 2)).toEqual([
+    "Operations that worked: 1 of 1; no write was seen",
+    "Accepted by the service, but no effect was seen: POST /b",
+  ]);
+});
+
+test("by default, a list of 300 routes is cut to two lines and ends with the number of the others", () => {
+  const writes = Array.from({ length: 300 }, (_, at) => `POST /${at + 100}`);
+  const lines = testedLines([rowOf([], [], writes)], { ...plainPage, width: 100, isBrief: true });
+  expect(lines).toContain(`Never sent: ${writes.slice(0, 16).join(", ")} and 284 more`);
 });

@@ -39,19 +39,24 @@ const search = (file: string, ...flags: string[]) =>
 test("a race finding replays repeatably, and prints the settings that suppress it", async () => {
   const file = machineFile("visits", VISITS, FAILS);
   const found = await cli(["run", "races", "--system", file, "--workers", "1"], { cwd, hasProgress: true });
-  expect(found.stderr.match(/^no-races failed: npx cache-sim replay races .* --seed 1$/gm)).toHaveLength(1);
-  expect(found.stdout).toContain(LOST);
-  expect(found.stdout).toContain("Rule: lost-update.");
-  expect(found.stdout).toContain("node_modules/cache-sim/docs/reference/races.md#lost-update");
+  const output = found.stdout + found.stderr;
+  expect(output.match(/npx cache-sim replay .*/g)).toEqual([
+    `npx cache-sim replay races --system ${file} --seed 1`,
+  ]);
+  expect(output.split(LOST)).toHaveLength(2);
+  // The report has this heading only if no failure was printed during the search.
+  expect(output).not.toContain("UNEXPECTED");
+  expect(found.stdout).toMatch(/^Race at tickets\.mjs:\d+ \(check no-races, rule lost-update\)$/m);
   expect(found.stdout).toContain('In the file "visits.json", count is 1; without the race it is 2.');
-  expect(found.stdout).toContain("Races: tried 1 of 1 pairs of requests, in 1 of 5 orders");
-  expect(found.stdout).not.toContain("Not reached");
+  expect(found.stdout).toContain("Races: tried 1 of 1 pairs of requests, in 1 of 5 interleavings");
+  expect(found.stdout).not.toContain("no request reached");
   expect(found.code).toBe(1);
 
   const { code, stdout } = await cli(["replay", "races", "--system", file, "--seed", "1", "--twice"], {
     cwd,
   });
   expect(stdout).toContain(LOST);
+  expect(stdout).toContain("node_modules/cache-sim/docs/reference/races.md#lost-update");
   expect(code).toBe(1);
   const lines =
     /races: (\{ accept: .*? \}), or (\{ ignore: .*? \})/.exec(stdout.replaceAll(/\s+/g, " ")) ?? [];
@@ -91,7 +96,9 @@ test("a sharded search finds a race on an in-memory limit through hand-written o
   const { code, stdout } = await cli(["merge", "1.json", "2.json"], { cwd });
   expect(stdout).toContain("both got 200. One after the other, the second gets 409.");
   expect(stdout).toMatch(/Races: tried (\d+) of \1 pairs/);
-  expect(stdout).toContain("Not reached without faults: the writes at tickets.mjs:14");
+  expect(stdout).toContain(
+    "Not tested, since no request reached them without a fault: the writes at tickets.mjs:14",
+  );
   expect(code).toBe(1);
 });
 
@@ -105,7 +112,7 @@ test.runIf(isFull)("a two-stage race search gives the same report as a single-st
      }`,
     FAILS,
   );
-  const command = ["run", "races", "--system", file, "--output", "json=staged.json"];
+  const command = ["run", "races", "--system", file, "--full", "--output", "json=staged.json"];
   const options = { cwd, hasProgress: true, env: { CACHE_SIM_CACHE: join(cwd, "staged-entries") } };
   const early = await spawnCli([...command, "--workers", "1", "--fail-fast"], options);
   expect([early.code, early.stdout]).toEqual([

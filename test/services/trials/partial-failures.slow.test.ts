@@ -25,6 +25,7 @@ async function search(variant: string) {
     variant,
     "--workers",
     "1",
+    "--full",
   ];
   const { code, stdout } = await cli([...args, "--reports", reports, "--output", `json=${file}`], { cwd });
   const { findings = [], warnings = [] } = readDocument(file);
@@ -57,7 +58,7 @@ test.runIf(isFull)(
     expect(warnings).toEqual(WARNINGS);
     expect(farFromRepairs(join(reports, "report.json"), cwd, /FIXED|function signUp/)).toEqual([]);
     expect(stdout).toMatch(
-      /Left after 360 s: a new row of users with name "\w+"\.\n {2}Missing: a new row of profiles\./,
+      /Still there 360 s later: a new row of users with name "\w+"\.\n {2}Missing: a new row of profiles\./,
     );
     expect(stdout).toMatch(
       /^request +error +reset +slow +kill +SIGTERM +retry +redelivery +read +start +away +cold$/m,
@@ -96,7 +97,7 @@ test("the search finds the crash when two replicas run CREATE TABLE IF NOT EXIST
 
 async function searchHolds(variant: string) {
   const args = ["run", "races", "partial-failures", "--system", "./holds.sim.ts", "--variant", variant];
-  const { code, stdout } = await cli([...args, "--workers", "1", "--reports", reports], { cwd });
+  const { code, stdout } = await cli([...args, "--full", "--workers", "1", "--reports", reports], { cwd });
   return { code, text: stdout.replaceAll(/\s+/g, " ") };
 }
 
@@ -107,7 +108,7 @@ test("the partial-failure search finds the planted bugs in a service's hourly jo
   );
   expect(text).toMatch(/killed after the update of holds \(holds.mjs:\d+\), .* holds.state stays "expiring"/);
   expect(text).toMatch(
-    /When db is away while the service starts, it stays broken: .*? gets 500. api holds.mjs:7 connect .* Called from holds.mjs:8/,
+    /When db is unreachable while the service starts, it stays broken: .*? gets 500. api holds.mjs:7 connect .* Called from holds.mjs:8/,
   );
   expect(code).toBe(1);
 });
@@ -119,7 +120,7 @@ test("the partial-failure search finds no bug in the corrected example service t
 });
 
 test("the partial-failure search reports nothing for a Node.js cluster that keeps restarting its worker while Redis is down", async () => {
-  const args = ["run", "partial-failures", "--system", "./forks.sim.ts", "--workers", "1"];
+  const args = ["run", "partial-failures", "--system", "./forks.sim.ts", "--full", "--workers", "1"];
   const { code, stdout } = await cli([...args, "--reports", reports], { cwd });
   expect(stdout).toMatch(/\(start without redis\) +1\/1$/m);
   expect(code).toBe(0);

@@ -237,7 +237,7 @@ test("a MongoDB overdraft finding shows the balance, amount and expected rejecti
   expect(finding?.notes.slice(0, 4)).toEqual([
     "In wallets, balance of row …a65f is -100; without the race it is 0. Before, it was 100.",
     'Both sent {"amount":100,"password":"[hidden]"}.',
-    'The second should have got 422 {"error":"too little"}.',
+    'Without the race, the second request gets 422 {"error":"too little"}.',
     expect.stringMatching(/^(?!.*UPDATE).*findOneAndUpdate/),
   ]);
 });

@@ -1,6 +1,7 @@
 /** What the finding of a race shows of its calls and its harm, on data. */
 import { expect, test } from "vitest";
 import type { Call } from "../../../sim/engine/contract/call.ts";
+import { CLIENTS } from "../../../sim/engine/contract/program-steps.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import { finishCalls } from "../../../sim/services/calls/live-call.ts";
 import type { Observation } from "../../../sim/services/trials/observation.ts";
@@ -44,8 +45,16 @@ const [one, two] = [added("zork", { id: 1 }), added("zork", { id: 2 })];
 test("a report keeps a table's name even if an operation has the same name", () => {
   expect(harmIn(seen([201, 201], [one, two]), seen([201, answer(409, { taken: true })], [one]))).toEqual([
     "zork has 2 new rows; one after the other it has 1.",
-    'The second should have got 409 {"taken":true}.',
+    'Without the race, the second request gets 409 {"taken":true}.',
   ]);
+});
+
+test("a race report quotes the service's own response to a recorded request that it rejects with status 200", () => {
+  const request = call("B#2", "POST /a", { from: CLIENTS, protocol: "http", body: '{"success":false}' });
+  const rejected = { ...answer(200, { error: "HTTP 200 (recorded: success: true) …" }), isAccepted: false };
+  expect(harmIn(seen([200, 200], [one, two]), seen([200, rejected], [one], { calls: [request] }))).toContain(
+    'Without the race, the second request gets 200 {"success":false}.',
+  );
 });
 
 test("a race report does not cite a sequential run's 500 as the correct response", () => {

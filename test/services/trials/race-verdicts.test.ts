@@ -126,7 +126,7 @@ test.each<[string, Observation, Case]>([
     onlyOne,
   ],
   [
-    "warning: Two POST /a both got 200, and left invoices as neither order does.",
+    "warning: Two POST /a both got 200, and left invoices in a state that neither sequential order produces.",
     seen([200, 200], [label(1), invoice(1, 1)]),
     findsOrCreates,
   ],

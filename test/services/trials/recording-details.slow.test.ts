@@ -129,7 +129,7 @@ test.each(
         /^GET|signup|login/.test(route) ? [] : route.replace(/\d+$/, ""),
       ),
     );
-    expect(stdout, context).toMatch(/^(?:Races|Partial failures): tried ([1-9]\d*) of \1 /m);
+    expect(stdout, context).toMatch(/(?:Races|Partial failures): tried ([1-9]\d*) of \1 /);
     expect(stdout, context).toContain(`Writes searched: ${size} of ${size}`);
   },
 );

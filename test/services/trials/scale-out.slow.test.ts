@@ -10,7 +10,7 @@ const reports = mkdtempSync(join(tmpdir(), "scale-out-"));
 afterAll(() => rmSync(reports, { recursive: true }));
 
 async function command(...args: string[]) {
-  const { code, stdout } = await cli(args, { cwd });
+  const { code, stdout } = await cli([...args, "--full"], { cwd });
   return { code, text: stdout.replaceAll(/\s+/g, " ") };
 }
 

@@ -20,12 +20,12 @@ test.each([
   {
     scenario: "races",
     finding: "Two POST /redeem both got 200. One after the other, the second gets 409.",
-    complete: /^Races: tried 1 of 1 pairs of requests, in ([1-9]\d*) of \1 orders/m,
+    complete: /Races: tried 1 of 1 pairs of requests, in ([1-9]\d*) of \1 interleavings/,
   },
   {
     scenario: "partial-failures",
     finding: "POST /redeem leaves only a part of its effect (redeemed), and a retry gets 409.",
-    complete: /^Partial failures: tried ([1-9]\d*) of \1 faults/m,
+    complete: /Partial failures: tried ([1-9]\d*) of \1 faults/,
   },
 ])(
   "the $scenario search finds the planted bug, and nothing in the fixed variant",

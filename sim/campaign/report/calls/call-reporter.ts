@@ -8,8 +8,7 @@ import type { Page } from "../text/page.ts";
 
 /** Turns the calls recorded in a run into parts of reports. The tested system that recorded the calls provides the implementation. */
 export interface CallReporter extends CallAnalysis {
-  /** @param isFull false to show only the decisive steps */
-  renderCallStory(story: CallStory, page: Page, isFull?: boolean): string[];
+  renderCallStory(story: CallStory, page: Page): string[];
   renderCalls(replay: Replay, page: Page): string[];
   /** Converts the account of the calls that led to a violation to the form that `--json` prints. */
   describeCalls(story: CallStory): object;
@@ -23,8 +22,12 @@ export interface CallReporter extends CallAnalysis {
 export const reporterOf = (replay: Replay & { reporter?: CallReporter }): CallReporter | undefined =>
   replay.reporter;
 
-/** Renders the calls that explain a violation, preceded by an empty line. Returns no lines for a run without calls. */
+/** Renders the calls that explain a violation, preceded by an empty line. Returns no lines for a run without calls, and
+ * by default for a violation that lists its own steps. */
 export function renderStoryOf(replay: Replay, violation: Violation, page: Page): string[] {
-  const reporter = replay.calls.length > 0 && reporterOf(replay);
+  const reporter =
+    replay.calls.length > 0 &&
+    !(page.isBrief === true && violation.steps !== undefined) &&
+    reporterOf(replay);
   return reporter ? ["", ...reporter.renderCallStory(reporter.storyOf(replay, violation), page)] : [];
 }

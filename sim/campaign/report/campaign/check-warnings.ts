@@ -1,17 +1,22 @@
 /** Reports the warnings from the built-in checks on programs. Each distinct warning is listed once, with its replay command. */
-import { type CampaignDocument, isSurveyCut, type ListedWarning } from "../../search/document/document.ts";
+import {
+  type CampaignDocument,
+  documentFindings,
+  isSurveyCut,
+  type ListedWarning,
+} from "../../search/document/document.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { commandLine, replayCommand, overrideFlags, subjectFlags } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { INDENT, paragraph } from "../text/wrap.ts";
+import { INDENT, paragraph, wrap } from "../text/wrap.ts";
 import { diagnosisOf } from "../../search/diagnosis.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { causeWithNotes } from "./cause-text.ts";
+import { cutParagraph, searchTitle, storyLines } from "../calls/finding-text.ts";
 
-const SHOWN_MAX = 10;
+const SHOWN_MAX = { full: 10, brief: 3, besideFailures: 2 };
 
 export function listedWarnings({
   rows,
@@ -49,28 +54,37 @@ export function shownWarnings(document: CampaignDocument): ListedWarning[] {
   return [...lists.map(([first]) => first), ...lists.flatMap((list) => list.slice(1))];
 }
 
-/** A warning's summary, followed by the example and cause from its diagnosis, if it has one. */
-function sentencesOf({ summary, diagnosis }: ListedWarning): string[] {
-  if (diagnosis === undefined) return [summary];
-  const example = diagnosis.summary === summary ? [] : [`For example: ${diagnosis.summary}`];
-  return [summary, ...example, ...causeWithNotes(diagnosis)];
+function warningLines(warning: ListedWarning, page: Page, earlier: readonly ListedWarning[]): string[] {
+  const { name, policy, summary, diagnosis, replay } = warning;
+  const { style, isBrief = false } = page;
+  const title = isBrief && diagnosis !== undefined ? searchTitle(name, diagnosis) : null;
+  const example = isBrief ? summary : (diagnosis?.summary ?? summary);
+  const notes = earlier.flatMap((each) => each.diagnosis?.notes ?? []);
+  const heading = title === null ? warningTitle(warning) : `Warning: ${title}, in ${subjectName(policy)}`;
+  return [
+    "",
+    ...wrap(visible(heading), page.width).map(style.notable),
+    ...paragraph(summary, page),
+    ...(example === summary ? [] : paragraph(`For example: ${example}`, page)),
+    ...(diagnosis === undefined ? [] : storyLines(name, { ...diagnosis, steps: [] }, page, "further", notes)),
+    INDENT + style.command(replay),
+  ];
 }
 
+/** Beside failures, the default output has room only for the summaries of the first warnings. */
 export function renderCheckWarnings(document: CampaignDocument, page: Page): string[] {
-  const { style } = page;
+  const { style, isBrief = false } = page;
   const all = shownWarnings(document);
-  const hidden = Math.max(0, all.length - SHOWN_MAX);
-  return [
-    ...all
-      .slice(0, SHOWN_MAX)
-      .flatMap((warning) => [
-        "",
-        style.notable(visible(warningTitle(warning))),
-        ...sentencesOf(warning).flatMap((text) => paragraph(text, page)),
-        INDENT + style.command(warning.replay),
-      ]),
-    ...(hidden === 0
-      ? []
-      : ["", style.faint(`… and ${counted(hidden, "more warning")}: see --output markdown=-`)]),
-  ];
+  const isBesideFailures = isBrief && documentFindings(document).some(({ isExpected }) => !isExpected);
+  const shown = all.slice(0, SHOWN_MAX[isBesideFailures ? "besideFailures" : isBrief ? "brief" : "full"]);
+  const hidden = counted(all.length - shown.length, "more warning");
+  const more = isBrief ? `--full shows ${hidden}.` : `… and ${hidden}: see --output markdown=-`;
+  const lines = shown.flatMap((warning, at) =>
+    isBesideFailures
+      ? cutParagraph(`Warning (${warning.name}): ${warning.summary}`, 2, page).map((line) => line.trimStart())
+      : warningLines(warning, page, shown.slice(0, at)),
+  );
+  const rest = all.length === shown.length ? [] : [style.faint(more)];
+  if (isBesideFailures && all.length > 0) return ["", ...lines.map(style.notable), ...rest];
+  return rest.length === 0 ? lines : [...lines, "", ...rest];
 }

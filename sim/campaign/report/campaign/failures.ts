@@ -1,43 +1,151 @@
 /** Renders the unexpected failures of a campaign for the terminal, one for each cause. */
+import { shortList } from "../../../engine/check/wording.ts";
 import { sumOf } from "../../../engine/kernel/collections.ts";
 import { isOfPolicyFile } from "../../../engine/registry/policy-scenarios.ts";
-import { type Diagnosis, ownStoryOf } from "../../search/diagnosis.ts";
+import { type Diagnosis, type FindingStory, ownStoryOf } from "../../search/diagnosis.ts";
 import { type FindingGroup, groupFingerprints } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
+import { subjectName } from "../../../engine/contract/subject.ts";
+import { routeNames } from "../../search/failure-extent.ts";
+import { trialCauseOf } from "../../search/finding-causes.ts";
+import { isCoveredBy } from "../../trials/trial-cause.ts";
+import { searchTitle, storyLines } from "../calls/finding-text.ts";
 import { renderDivergence } from "../run/divergence.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { INDENT, indented, innerPage, paragraph, wrap } from "../text/wrap.ts";
-import { causeWithNotes } from "./cause-text.ts";
-import { groupHeading, groupNotes, groupOthers } from "./group-text.ts";
+import { groupComparisons, groupHeading, groupNotes, groupOthers } from "./group-text.ts";
 
 export type ReplayCommand = (finding: Finding) => string;
 
-/** Renders the unexpected failures in full. */
+/** The default output describes at most this many failures. */
+const FAILURES_MAX = 20;
+
+/**
+ * Renders the unexpected failures. The default output describes the first in detail, and each further one in a few lines.
+ *
+ * @param printed the findings that were printed when they were found. Their failures only get the routes that came later
+ */
 export function renderFailures(
   failures: readonly FindingGroup[],
   replayCommand: ReplayCommand,
   page: Page,
+  printed: readonly Finding[] = [],
 ): string[] {
-  const { style } = page;
   if (failures.length === 0) return [];
   const otherCount = sumOf(failures, (group) => otherCounterexamples(group).length);
   const kinds =
     otherCount === 0 ? "" : `, with ${count(failures.length + otherCount)} different counterexamples`;
+  const heading = page.style.bad(counted(failures.length, "UNEXPECTED problem") + kinds);
+  const shown = [...printed];
+  const lines = [
+    ...(printed.length === 0 ? ["", heading] : []),
+    ...renderNew(failures, replayCommand, page, shown),
+  ];
+  if (page.isBrief !== true) return lines;
+  const later = shown.flatMap((finding) => {
+    const same = failures.filter((group) => isSameBug(finding, group));
+    const saved = printed.includes(finding) ? same.find((group) => group.finding.savedPlan) : undefined;
+    return [
+      ...laterLines(finding, same, page),
+      ...(saved ? [`To replay the ${bugName(finding)}: ${replayCommand(saved.finding)}`] : []),
+    ];
+  });
+  const cut = failures.filter(
+    (group) => !shown.some((each) => each === group.finding || isSameBug(each, group)),
+  );
+  if (cut.length > 0) later.push(`--full shows ${counted(cut.length, "more problem")}.`);
+  return later.length === 0 ? lines : [...lines, "", ...later];
+}
+
+/** Renders the failures, and adds them to `shown`. The default output skips the bugs that are already there. */
+export function renderNew(
+  failures: readonly FindingGroup[],
+  replayCommand: ReplayCommand,
+  page: Page,
+  shown: Finding[],
+): string[] {
+  return failures.flatMap((group) => {
+    const isSkipped = shown.length >= FAILURES_MAX || shown.some((each) => isSameBug(each, group));
+    if (isSkipped && page.isBrief === true) return [];
+    const lines = failureLines(group, replayCommand, page, shown);
+    shown.push(group.finding);
+    return lines;
+  });
+}
+
+/** Whether a group damages the same data by the same rule as a finding of a search of requests, perhaps after another fault. */
+function isSameBug(finding: Finding, { findings }: FindingGroup): boolean {
+  const damageOf = (each: Finding): string | undefined =>
+    each.policy === finding.policy && each.name === finding.name
+      ? trialCauseOf(each)?.replace(AFTER_FAULT, "")
+      : undefined;
+  const own = damageOf(finding);
+  const others = findings.flatMap((each) => damageOf(each) ?? []);
+  return own !== undefined && others.some((other) => isCoveredBy([own], other) || isCoveredBy([other], own));
+}
+
+/** The part of a cause that names the fault, as in `stored-twice after a kill: orders`. */
+const AFTER_FAULT = /(?<=^\S+) after [^:]+/;
+
+/** Lists the other routes, faults and checks that show a printed finding's bug, and how it compares with the base commit. */
+function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page): string[] {
+  const findings = same.flatMap((group) => group.findings);
+  const faultOf = (each: Finding): string[] => AFTER_FAULT.exec(trialCauseOf(each) ?? "")?.slice(0, 1) ?? [];
+  function also(verb: string, all: readonly string[], own: string | undefined, end = ""): string[] {
+    const others = [...new Set(all)].filter((each) => each !== own).map((each) => each.trim());
+    return others.length === 0 ? [] : [`also ${verb} ${shortList(others)}${end}.`];
+  }
+  return [
+    ...also("affects", routeNames(findings), finding.violation?.route),
+    ...also(
+      "occurs",
+      findings.flatMap(faultOf),
+      faultOf(finding)[0],
+      `, so it counts as ${same.length} problems`,
+    ),
+    ...also(
+      "violates",
+      findings.map(({ name }) => name),
+      finding.name,
+    ),
+    ...same.flatMap(groupComparisons).map((text) => `in ${text}`),
+  ].flatMap((text) => wrap(visible(`The ${bugName(finding)} ${text}`), page.width));
+}
+
+function bugName({ violation }: Finding): string {
+  const { route, source } = violation ?? {};
+  return visible(source === undefined ? `bug in ${route}` : `bug at ${source.file}:${source.line}`);
+}
+
+/** @param earlier the findings that are printed above this one */
+function failureLines(
+  group: FindingGroup,
+  replayCommand: ReplayCommand,
+  page: Page,
+  earlier: readonly Finding[],
+): string[] {
+  const { finding } = group;
+  const { name, policy, system, diagnosis, violation } = finding;
+  const { style, isBrief = false } = page;
+  // By default, the explanation of a random run replaces the steps and notes of its shrunk plan.
+  const isExplained = isBrief && typeof diagnosis?.explanation === "string";
+  const story = isExplained ? { ...diagnosis, notes: [...(violation?.notes ?? [])] } : storyOf(finding);
+  const title = isBrief && story !== null ? searchTitle(name, story) : null;
+  const variant = policy === system ? "" : visible(`, variant ${subjectName(policy)}`);
+  const notes = earlier.flatMap((each) => storyOf(each)?.notes ?? []);
+  const size = earlier.length === 0 && !isExplained ? "first" : "further";
   return [
     "",
-    style.bad(counted(failures.length, "UNEXPECTED problem") + kinds),
-    ...failures.flatMap((group) => [
-      "",
-      ...wrap(visible(groupHeading(group)), page.width).map(style.bad),
-      ...paragraph(group.finding.summary, page),
-      ...storyLines(group.finding, page),
-      ...othersLines(group, page),
-      ...divergenceLines(group.finding, page),
-      INDENT + style.command(replayCommand(group.finding)),
-      ...otherCounterexampleLines(group, replayCommand, page),
-    ]),
+    ...wrap(title === null ? visible(groupHeading(group)) : title + variant, page.width).map(style.bad),
+    ...paragraph(finding.summary, page),
+    ...(diagnosis === undefined || isExplained ? [] : shrunkLines(diagnosis, page)),
+    ...(story === null ? [] : storyLines(name, story, page, size, notes)),
+    ...(title === null ? othersLines(group, page) : []),
+    ...divergenceLines(finding, page),
+    INDENT + style.command(replayCommand(finding)),
+    ...otherCounterexampleLines(group, replayCommand, page),
   ];
 }
 
@@ -52,14 +160,15 @@ function otherCounterexamples({ finding, findings }: FindingGroup): FindingGroup
     .sort((a, b) => b.seedCount - a.seedCount);
 }
 
-const COUNTEREXAMPLES_MAX = 8;
+const COUNTEREXAMPLES_MAX = { brief: 3, full: 8 };
 
 function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayCommand, page: Page): string[] {
   const others = otherCounterexamples(group);
-  const restCount = others.length - COUNTEREXAMPLES_MAX;
+  const countMax = COUNTEREXAMPLES_MAX[page.isBrief === true ? "brief" : "full"];
+  const restCount = others.length - countMax;
   return [
     ...others
-      .slice(0, COUNTEREXAMPLES_MAX)
+      .slice(0, countMax)
       .flatMap(({ finding, seedCount }) => [
         ...paragraph(`Possibly another bug, in ${counted(seedCount, "seed")}: ${finding.summary}`, page),
         INDENT + page.style.command(replayCommand(finding)),
@@ -68,16 +177,9 @@ function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayComm
   ];
 }
 
-/** Renders a finding's steps, source line and cause, from its diagnosis or else from the steps that its trial recorded. */
-function storyLines({ violation, diagnosis }: Finding, page: Page): string[] {
-  const story = diagnosis ?? (violation?.steps === undefined ? null : ownStoryOf(violation));
-  if (story === null) return [];
-  return [
-    ...(diagnosis === undefined ? [] : shrunkLines(diagnosis, page)),
-    ...indented(story.steps.map(visible), INDENT.repeat(2)),
-    ...causeWithNotes(story).flatMap((text) => paragraph(text, page)),
-  ];
-}
+/** A finding's steps, source line and cause, from its diagnosis or else from the steps that its trial recorded. */
+const storyOf = ({ violation, diagnosis }: Finding): FindingStory | null =>
+  diagnosis ?? (violation?.steps === undefined ? null : ownStoryOf(violation));
 
 function shrunkLines({ shrunk, plan, summary, example }: Diagnosis, page: Page): string[] {
   if (shrunk === null) return [];

@@ -122,6 +122,6 @@ export function campaignSummary(
     page.isBrief === true
       ? wrapPhrases([...wrap(verdict, page.width), figures], page.width)
       : [`${verdict} ${figures} ${speed}`];
-  const tested = (details?.testedLines(rows) ?? []).flatMap((line) => wrap(visible(line), page.width));
+  const tested = (details?.testedLines(rows, page) ?? []).flatMap((line) => wrap(visible(line), page.width));
   return [...tested, ...lines.map(colour)].join("\n");
 }

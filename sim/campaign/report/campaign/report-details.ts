@@ -7,10 +7,10 @@ import type { PageLinks } from "./run-link.ts";
 /** The sections that a system under test adds to the reports of its campaigns. */
 export interface ReportDetails {
   /** Says what was tested and what was not. Every format shows these lines beside its verdict. */
-  testedLines(rows: readonly CampaignRow[]): string[];
+  testedLines(rows: readonly CampaignRow[], page?: Page): string[];
   /** The information of `testedLines` as data, for the JSON report. */
   listedTested(rows: readonly CampaignRow[]): ListedTested[];
-  terminalTables(rows: readonly CampaignRow[], isFull: boolean, page: Page): string[];
+  terminalTables(rows: readonly CampaignRow[], page: Page): string[];
   markdownTables(rows: readonly CampaignRow[], listedMax: number): string[];
   /** Replaces the default HTML page. */
   indexPage(document: CampaignDocument, comparison: BaselineComparison, links: PageLinks): string;

@@ -50,6 +50,8 @@ export interface TerminalOptions {
   readonly scenarios?: readonly string[];
   /** Returns the shortest argument that names a scenario file in a command. */
   readonly scenarioWord?: (file: string) => string;
+  /** The findings that were described during the search, and the number of their lines. */
+  readonly printed?: { readonly findings: readonly Finding[]; readonly lineCount: number };
 }
 
 /** By default, the table has only one total row per policy if there are more scenarios or rows than this. */
@@ -60,7 +62,7 @@ const OTHER_LINES = 10;
 
 /** Renders the findings with their replay commands, followed by the results table and what was not tested. */
 export function renderCampaign(options: TerminalOptions, page: Page, details?: ReportDetails): string[] {
-  const { document, comparison, findingFiles } = options;
+  const { document, comparison, findingFiles, printed } = options;
   const { rows, campaign, isComplete } = document;
   const { style, isBrief = false } = page;
   const findings = documentFindings(document);
@@ -72,8 +74,10 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
   // The failures of services are long, and the closing summary says what was tested.
   const hasFigures = !(isBrief && unexpected.length > 0 && isOfServices(rows) && isOneSubject);
   const failures = [
-    ...renderFailures(unexpected, commandOf, page),
-    ...(saved !== undefined ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`] : []),
+    ...renderFailures(unexpected, commandOf, page, printed?.findings),
+    ...(saved !== undefined && !(isBrief && isOfServices(rows))
+      ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`]
+      : []),
   ];
   const example = isBrief && unexpected.length === 0 ? clearestOf(findings) : undefined;
   const lines = (text: string): string[] => wrap(visible(text), page.width);
@@ -96,7 +100,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     ),
     section(isBrief ? [] : ["", ...campaignLegend(!isComplete, page, !isOfServices(rows))]),
     section(isBrief ? [] : [...renderRecoveries(rows, page), ...renderCoverage(rows, campaign.seeds, page)]),
-    section(details?.terminalTables(rows, !isBrief, page) ?? []),
+    section(details?.terminalTables(rows, page) ?? []),
     section(hasFigures ? renderAimedSteps(rows, page) : []),
     section(cases.filter((text) => !isGap(text)).flatMap(lines)),
     warningSection(document, page, cases.filter(isGap)),
@@ -107,9 +111,11 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
     ),
     section(isBrief ? [] : shrinkLines(options, page)),
   ];
-  const tested = (details?.testedLines(rows) ?? []).flatMap(lines);
+  const tested = (details?.testedLines(rows, page) ?? []).flatMap(lines);
   // The limit holds for one failure. Further failures add to it.
-  const firstLength = Math.ceil(failures.length / Math.max(1, unexpected.length));
+  const firstLength = Math.ceil(
+    (failures.length + (printed?.lineCount ?? 0)) / Math.max(1, unexpected.length),
+  );
   const lineCountMax = SCREEN.lineCount - OTHER_LINES - firstLength - tested.length;
   return [...failures, ...screenLines(sections, lineCountMax, page)];
 }
@@ -130,6 +136,10 @@ function fileOf(finding: Finding, { document, scenarioWord = (file) => file }: T
 /** The command that takes a campaign's findings one step further, after a sentence about it. Empty if there is no finding. */
 export function findingNextLines(options: TerminalOptions, page: Page): string[] {
   const { document, comparison, findingFiles } = options;
+  const [saved] = findingFiles?.values() ?? [];
+  // The failures of a service have been explained, each with its replay command.
+  if (saved !== undefined && isOfServices(document.rows))
+    return nextLines("After you have changed the code, check your fix:", verifyCommand(saved), page);
   const shrink = shrinkLines(options, page).slice(1);
   if (shrink.length > 0) return shrink;
   const [first] = groupCompared(comparison).news;

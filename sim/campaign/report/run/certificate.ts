@@ -5,6 +5,8 @@ import type { KeyCommand } from "../../../engine/contract/key-command.ts";
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { MISMATCH } from "../../../engine/shrink/failure.ts";
+import { ownStoryOf } from "../../search/diagnosis.ts";
+import { searchTitle, storyLines } from "../calls/finding-text.ts";
 import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
@@ -18,8 +20,9 @@ const VALUE_LENGTH_MAX = 60;
 const TRANSACTION_LENGTH_MAX = 90;
 const OPERATIONS_SHOWN_MAX = 50;
 
-export const stepLines = ({ steps = [] }: Violation): string[] =>
-  indented(steps.map(visible), INDENT.repeat(2));
+/** The title of a bug that a search of a service's requests has found, in the default output. Otherwise null. */
+const searchTitleOf = (violation: Violation, { isBrief }: Page): string | null =>
+  isBrief === true ? searchTitle(violation.invariant, ownStoryOf(violation)) : null;
 
 /**
  * Renders a violation with its counterexample: the contradictory operations in time order, and the notes.
@@ -33,9 +36,10 @@ export function renderViolation(violation: Violation, whyExpected: string | null
   // The name of an error begins with a capital letter.
   const isCheck = !/^[A-Z]/.test(invariant) && invariant !== MISMATCH;
   const title =
-    page.isBrief === true && isCheck
+    searchTitleOf(violation, page) ??
+    (page.isBrief === true && isCheck
       ? `${visible(invariant)} was violated${shownKey && ` for${shownKey}`}`
-      : `${visible(invariant)}${shownKey && `,${shownKey}`}`;
+      : `${visible(invariant)}${shownKey && `,${shownKey}`}`);
   const reason = page.isBrief === true ? ` (expected: ${whyExpected})` : `  expected: ${whyExpected}`;
   return [
     whyExpected === null ? style.bad(`${title}  UNEXPECTED`) : style.notable(title) + style.faint(reason),
@@ -48,11 +52,16 @@ export function counterexampleLines(violation: Violation, page: Page): string[] 
   const staleRead = page.isBrief === true ? staleReadIn(violation) : null;
   if (staleRead !== null)
     return staleReadStory(staleRead, valueText).flatMap((text) => paragraph(text, page));
+  if (page.isBrief === true && violation.steps !== undefined)
+    return [
+      ...paragraph(violation.summary, page),
+      ...storyLines(violation.invariant, ownStoryOf(violation), page, "alone"),
+    ];
   return [
     ...paragraph(violation.summary, page),
     ...(violation.steps === undefined
       ? indented(operationLines(violation.operations, page), INDENT)
-      : stepLines(violation)),
+      : indented(violation.steps.map(visible), INDENT.repeat(2))),
     ...violation.notes.flatMap((note) => bulleted(note, page)),
   ];
 }
@@ -182,7 +191,7 @@ export function valueText(value: string): string {
 /** Renders a warning from one of the built-in checks on programs. */
 export function renderWarning(warning: Violation, page: Page): string[] {
   const [, ...lines] = renderViolation({ ...warning, operations: [] }, null, page);
-  return [page.style.notable(`Warning: ${warning.invariant}`), ...lines];
+  return [page.style.notable(`Warning: ${searchTitleOf(warning, page) ?? warning.invariant}`), ...lines];
 }
 
 /** How many elements of a list to show. The last ones are kept, because they are the most informative. */

@@ -36,10 +36,12 @@ export function renderSteps(
   const story =
     callStory === undefined || reporter === undefined
       ? [page.style.strong(title), ...storyLines(steps, describe, page)]
-      : reporter.renderCallStory(callStory, page, isFull);
+      : reporter.renderCallStory(callStory, page);
+  const shown = shownViolation(violation, steps.plan, !isFull && callStory !== undefined);
   const sections = [
-    cuttable(renderViolation(shownViolation(violation, steps.plan), whyExpected, page), 2, 1),
-    cuttable(["", ...story], 2, 12),
+    cuttable(renderViolation(shown, whyExpected, page), 2, 1),
+    // A violation that lists its own steps needs no second list on one screen.
+    cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], 2, 12),
   ];
   return screenLines(sections, STEP_LINES_MAX, page);
 }
@@ -56,6 +58,8 @@ export function renderReruns(
   printedCount = 0,
 ): string[] {
   const { style, isBrief = false } = page;
+  // A search of requests has no random choices, and its plan has only the requests that it needs.
+  if (isBrief && explanation.plan.trials !== undefined) return [];
   const method = isBrief ? ":" : ": the failure rate if all later random choices are redrawn";
   const sections = [
     cuttable(furtherStepLines(explanation, printed, describe, page), 0, 3),

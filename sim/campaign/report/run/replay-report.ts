@@ -62,7 +62,11 @@ export function renderReplay(
       : style.strong(counted(violations.length, "violation"));
   const story = shown.flatMap((violation) => [
     "",
-    ...renderViolation(shownViolation(violation, plan), whyExpected(violation), page),
+    ...renderViolation(
+      shownViolation(violation, plan, isBrief && replay.calls.length > 0),
+      whyExpected(violation),
+      page,
+    ),
     ...renderStoryOf(replay, violation, page),
   ]);
   const details = isBrief ? [] : [["digest", digest], ...statisticsFacts(statistics, plan)];

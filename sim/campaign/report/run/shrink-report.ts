@@ -32,7 +32,7 @@ export function renderShrunk(
   const preserved = wrap(visible(`Failure preserved: ${fingerprintText(fingerprint)}.`), width);
   const sizes =
     page.isBrief === true
-      ? wrap(`Shrunk from ${sizeText(original)} to ${sizeText(plan)}.`, width)
+      ? wrap(plan.trials ? "" : `Shrunk from ${sizeText(original)} to ${sizeText(plan)}.`, width)
       : [
           ...preserved,
           ...sizeLines(original, plan, page),
@@ -43,8 +43,9 @@ export function renderShrunk(
     ENDED[ended] === null
       ? style.good(plan.trials !== undefined ? RACE : shrunk.isQuick === true ? QUICK : MINIMAL)
       : style.notable(ENDED[ended]);
+  const shown = shownViolation(violation, plan, page.isBrief === true && story.length > 0);
   const sections = [
-    cuttable([title, "", ...renderViolation(shownViolation(violation, plan), whyExpected, page)], 4, 3),
+    cuttable([title, "", ...renderViolation(shown, whyExpected, page)], 4, 3),
     cuttable(story, 0, 6),
     cuttable(["", ...facts], 2, 2),
     section(["", ...sizes, ending]),

@@ -1,11 +1,14 @@
 /** The output of `verify`. Its JSON schema is published as docs/schemas/verify.schema.json. */
+import { basename, dirname } from "node:path";
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
-import { causeSentences } from "../campaign/cause-text.ts";
+import { searchTitle, storyLines } from "../calls/finding-text.ts";
+import { commandLine } from "../text/command-line.ts";
+import { nextLines } from "../text/screen.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { bulleted, INDENT, indented, paragraph } from "../text/wrap.ts";
+import { bulleted, INDENT, paragraph } from "../text/wrap.ts";
 
 const text = z.string();
 
@@ -59,7 +62,12 @@ const TITLES = {
 
 const NOTES_MAX = 6;
 
-export function renderVerified(finding: VerifiedFinding, page: Page): string[] {
+/** @param earlier the findings that are printed above this one */
+export function renderVerified(
+  finding: VerifiedFinding,
+  page: Page,
+  earlier: readonly VerifiedFinding[] = [],
+): string[] {
   const { id, verdict, tried, notes, reason, failure, regression } = finding;
   const [title, colour] = TITLES[verdict];
   const how =
@@ -68,19 +76,26 @@ export function renderVerified(finding: VerifiedFinding, page: Page): string[] {
       : failure && failure.plan !== finding.plan
         ? ", with another plan"
         : "";
+  const { isBrief = false } = page;
   const hiddenCount = notes.length - NOTES_MAX;
+  const notesBefore = earlier.flatMap((each) => each.failure?.notes ?? []);
+  const isFirst = earlier.every((each) => each.failure === null);
+  const bug = isBrief && failure !== null ? searchTitle(failure.invariant, failure) : null;
   return [
     page.style[colour](visible(`${id}: ${title}${how}`)),
     ...(reason === null ? [] : paragraph(reason, page)),
     ...(failure === null
       ? []
       : [
+          ...(bug === null ? [] : paragraph(`${bug}:`, page)),
           ...paragraph(failure.summary, page),
-          ...indented(failure.steps.map(visible), INDENT.repeat(2)),
-          ...[...causeSentences(failure), ...failure.notes].flatMap((each) => paragraph(each, page)),
-          INDENT + page.style.command(failure.replay),
+          ...storyLines(failure.invariant, failure, page, isFirst ? "first" : "further", notesBefore),
+          // The closing lines have the command of the first failure.
+          ...(isBrief && isFirst ? [] : [INDENT + page.style.command(failure.replay)]),
         ]),
-    ...(tried.length === 0 ? [] : [`${INDENT}Tried:`, ...tried.flatMap((each) => bulleted(each, page))]),
+    ...(tried.length === 0 || (isBrief && failure !== null)
+      ? []
+      : [`${INDENT}Tried:`, ...tried.flatMap((each) => bulleted(each, page))]),
     ...notes.slice(0, NOTES_MAX).flatMap((note) => paragraph(note, page).map(page.style.faint)),
     ...(hiddenCount > 0
       ? [page.style.faint(`${INDENT}… and ${counted(hiddenCount, "more note")}: see --json`)]
@@ -90,11 +105,20 @@ export function renderVerified(finding: VerifiedFinding, page: Page): string[] {
   ];
 }
 
-/** The closing line of `verify`, with the overall verdict. */
-export function verifySummary({ verdict, findings }: VerifyResult, { style }: Page): string {
+/** The closing lines of `verify`: the overall verdict and, by default, the next command. */
+export function verifySummary({ verdict, findings }: VerifyResult, page: Page): string {
   const count = findings.filter((finding) => finding.verdict === "repaired").length;
   const text = `${count} of ${counted(findings.length, "finding")} repaired`;
-  return verdict === "repaired"
-    ? style.good(`OK: ${text}`)
-    : style[TITLES[verdict][1]](`${TITLES[verdict][0]}: ${text}`);
+  const [title, colour] = TITLES[verdict];
+  const line = page.style[colour](`${verdict === "repaired" ? "OK" : title}: ${text}`);
+  return [line, ...(page.isBrief === true ? nextStepLines(findings, page) : [])].join("\n");
+}
+
+function nextStepLines(findings: readonly VerifiedFinding[], page: Page): string[] {
+  const [failure] = findings.flatMap((finding) => finding.failure ?? []);
+  if (failure !== undefined) return nextLines("To replay the first failure:", failure.replay, page);
+  const { id, plan = "" } = findings.find((each) => each.verdict === "repaired" && !each.regression) ?? {};
+  if (basename(dirname(plan)) !== "findings") return [];
+  const command = commandLine(["npx", "cache-sim", "verify", plan, "--save", `bug-${id?.split(".")[0]}`]);
+  return nextLines("To keep a repaired finding as a regression test:", command, page);
 }

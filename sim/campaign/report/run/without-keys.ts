@@ -8,7 +8,9 @@ export function showsKeys(plan: Plan): boolean {
   return !runsPrograms(plan) || plan.operations.some(({ key }) => key !== plan.operations[0]?.key);
 }
 
-export function shownViolation(violation: Violation, plan: Plan): Violation {
+/** @param hasCalls whether the calls of the run follow on the same screen. They show its operations as requests */
+export function shownViolation(violation: Violation, plan: Plan, hasCalls = false): Violation {
+  if (hasCalls) return shownViolation({ ...violation, operations: [] }, plan);
   if (showsKeys(plan)) return violation;
   return {
     ...violation,

@@ -1,7 +1,6 @@
 /** Enforces the `workingWrites` minimum. Writes that once worked may stop working, for example in a checkout that lacks a file. */
-import { counted } from "../../../engine/check/wording.ts";
+import { counted, shortList } from "../../../engine/check/wording.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { listed } from "../../workloads/generated-workload.ts";
 import type { Writes } from "./writes.ts";
 
 const ANSWER_LENGTH_MAX = 400;
@@ -15,7 +14,7 @@ const failedWrites = ({ causes }: Writes): string =>
           ? label
           : `${label} (${shortened(answer, ANSWER_LENGTH_MAX)})`,
       );
-      return `${summary}: ${listed(labels)}`;
+      return `${summary}: ${shortList(labels)}`;
     })
     .join("; ");
 
@@ -38,11 +37,11 @@ export function shortfallOf(
   const lower = `set workingWrites: ${workedCount}`;
   const rejected = causes.find(({ cause }) => cause === "body")?.operations.map(({ label }) => label);
   const copy =
-    missing.length > 0 ? `This checkout lacks ${listed(missing)}, which git ignores: copy it here.` : "";
+    missing.length > 0 ? `This checkout lacks ${shortList(missing)}, which git ignores: copy it here.` : "";
   const repair =
     rejected === undefined
       ? `If that is intended, ${lower}`
-      : `If the API has changed, edit ${listed(rejected)} in ${requestFile} to fit the service's error, or record again`;
+      : `If the API has changed, edit ${shortList(rejected)} in ${requestFile} to fit the service's error, or record again`;
   return [
     `workingWrites expects ${counted(expected, "writing operation")} to work without faults, and ${workedCount} ${workedCount === 1 ? "does" : "do"}, so a run would test less.`,
     `${others}.`,

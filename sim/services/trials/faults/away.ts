@@ -158,7 +158,7 @@ export async function tryAway(
   const cause = ownNameOf(pair) as string;
   const faults = [faultCount(`(${cause})`, "away", harm === null ? null : { isFailure: true })];
   if (harm === null) return { orderCount: 1, faults, cause, suspect: null };
-  const summary = `When ${store} is away while the service starts, it stays broken: ${longMs / 1000} s after ${store} is back, ${harm}.`;
+  const summary = `When ${store} is unreachable while the service starts, it stays broken: ${longMs / 1000} s after ${store} is back, ${harm}.`;
   const calls = finishCalls(trials.failedCalls, context.secrets);
   const shown = [...new Map(calls.map((call) => [`${call.from} ${placeOf(call)}`, call])).values()];
   const { source, stack = [] } = shown.find((call) => call.source !== null) ?? {};

@@ -33,18 +33,21 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
     const value = (text: string): string => shortened(asSent(text, aliases), LENGTH_MAX.value);
     return field === "(status)"
       ? `${labelOf(read.request.f)} gets ${got}; without the fault, ${expected}.`
-      : `${labelOf(read.request.f)} shows ${field || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : kind === "early-job" ? "with a slow commit, it is" : "without the fault, it is"} ${value(expected)}.`;
+      : `${labelOf(read.request.f)} shows ${field.replace(/^\[\]\.(.*)/, "the $1 of its items") || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : kind === "early-job" ? "with a slow commit, it is" : "without the fault, it is"} ${value(expected)}.`;
   }
   const isVisible =
     unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.diff.unlikeNone !== null);
   const seconds = Math.round(attempt.waitedMs / 1000);
   function rowTexts(): string[] {
     if (kind === "unseen") return [];
-    if (kind === "twice") return listed("Twice", doubled);
-    if (kind === "wrong-order") return [...listed("Left", extra), ...listed("Missing", missing)];
+    if (kind === "twice") return listed("Done twice", doubled);
+    if (kind === "wrong-order") return [...listed("Stored", extra), ...listed("Missing", missing)];
     if (kind === "early-job")
-      return [...listed("With a slow worker", rows), ...listed("With a slow commit", missing)];
-    return [...listed(`Left after ${seconds} s`, rows), ...listed("Missing", missing)];
+      return [
+        ...listed("Stored if the background work is slow", rows),
+        ...listed("Stored if the commit is slow", missing),
+      ];
+    return [...listed(`Still there ${seconds} s later`, rows), ...listed("Missing", missing)];
   }
   const state = rowTexts();
   if (attempt.outlastsDay === true)

@@ -60,7 +60,7 @@ export function warningText(suspect: Suspect, wording: Wording): string {
   const advice =
     route === undefined
       ? ""
-      : ` It calls ${route}, which the stand-in lacks: add that route to get a verdict.`;
+      : ` It calls ${route}, which the stub of that provider lacks: add that route to get a verdict.`;
   return summaryOf(suspect, fault === null ? "" : "After a fault, ", wording) + advice;
 }
 
@@ -85,7 +85,7 @@ function summaryOf(
     case "hang":
       return `${when}${hasHung(answer) ? name : `the next ${name}`} is never answered.`;
     case "unreadable":
-      return `${when}reads fail for good after ${name}.`;
+      return `${when}reads keep failing after ${name}.`;
     case "stale":
       return `${when}reads do not show what ${name} has stored.`;
     case "early-job":
@@ -112,7 +112,7 @@ function summaryOf(
         : `${when}${name} takes effect twice, in ${tablesOf(doubled)}.`;
     case "stuck": {
       const how = attempt.first.diff.extent === "recorded" ? "records a failure" : "has no effect";
-      return `${when}${name} ${how}, but ${repeat} gets ${statusText(again ?? answer)} for good.`;
+      return `${when}${name} ${how}, but ${repeat} keeps getting ${statusText(again ?? answer)}.`;
     }
     case "half-done": {
       const accepted =

@@ -159,7 +159,7 @@ function summaryOf({ verdict, race, controls }: Suspect, nameOf: (answer: TrialR
       return `${overlap}, and one is refused but leaves a part of its effect.`;
     case "write-after-revocation":
     case "other-state":
-      return `${both} ${got}, and left ${verdict.difference.table} as neither order does.`;
+      return `${both} ${got}, and left ${verdict.difference.table} in a state that neither sequential order produces.`;
   }
 }
 

@@ -2,7 +2,7 @@
 import { shortened } from "../../../engine/text/shortened.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { asSent } from "../aliases.ts";
-import { type TrialResponse, answersOf, sentCallOf } from "../observation.ts";
+import { type Observation, type TrialResponse, answersOf, sentCallOf } from "../observation.ts";
 import { VALUE_LENGTH_MAX, withoutSharedItems } from "../steps.ts";
 import type { Wording } from "../trial-context.ts";
 import { type Difference, differencesOf, placeOf } from "./differences.ts";
@@ -70,12 +70,19 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
 
   function refusal(): string[] {
     if (verdict.kind !== "both-accepted" && verdict.kind !== "double-grant") return [];
-    const all = controls.orders.flatMap((order) => answersOf(order.observation));
-    const { status, body } = all.find(({ isAccepted }) => !isAccepted) as TrialResponse;
+    const { calls, answer } = controls.orders
+      .flatMap((order) =>
+        answersOf(order.observation).map((each) => ({ ...order.observation, answer: each })),
+      )
+      .find((each) => !each.answer.isAccepted) as { calls: Observation["calls"]; answer: TrialResponse };
+    const { status, operation } = answer;
+    // If a recorded request is rejected with a success status, `body` only says how the response differs from the recording.
+    const received = status < 400 ? sentCallOf(calls, operation)?.answer?.body : undefined;
+    const body = received === undefined ? answer.body : jsonOf(received);
     // Do not present a 5xx as the expected response, even if the sequential order returns one.
     return body === null || body === "" || status >= 500
       ? []
-      : [`The second should have got ${status} ${data(body)}.`];
+      : [`Without the race, the second request gets ${status} ${data(body)}.`];
   }
 
   const own = differencesIn(suspect).map(sentence);

@@ -1,11 +1,12 @@
 /** Calls every operation without faults. Only behavior that holds here is required after faults; the rest becomes user notes. */
+import { shortList } from "../../../engine/check/wording.ts";
 import { pushTo } from "../../../engine/kernel/collections.ts";
 import { createDraw } from "../../../engine/kernel/draw.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import { isPostedRead } from "../../calls/procedure-calls.ts";
 import { hasEffect, hasEffectInDatabase, type SeenChange } from "../../effects/has-effect.ts";
 import { measureDurability, waitForExpiry } from "../baseline.ts";
-import { finalCheckNote, listed, noteOf, type Outcome, WorkloadError } from "../generated-workload.ts";
+import { finalCheckNote, noteOf, type Outcome, WorkloadError } from "../generated-workload.ts";
 import { waitUntilListening } from "../listening.ts";
 import { isFormRedirect } from "../login-visit.ts";
 import { answerText, type Exchange, isFailure, isSuccess } from "./exchange.ts";
@@ -141,7 +142,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
   const acceptedInputsOf = (route: Route): Input[] =>
     callsOf(route).flatMap((call) => (hasWorked(call) ? call.drawn : []));
   const creations = (routes: readonly Route[]): string | null =>
-    routes.length === 0 ? null : `data from ${listed(routes.map(({ label }) => label))}`;
+    routes.length === 0 ? null : `data from ${shortList(routes.map(({ label }) => label))}`;
   return {
     succeeded: new Set(succeeded),
     healthy: new Map(healthy.map((route) => [route, acceptedInputsOf(route)])),

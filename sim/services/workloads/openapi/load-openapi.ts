@@ -133,9 +133,9 @@ export async function loadOpenapi(given: unknown, context: WorkloadContext): Pro
       return OPENAPI_CHECKS.filter((name) => judged[name] === 0);
     },
     notes: [
+      ...notesOf(baselines, (baseline) => baseline.notes),
       ...notes,
       ...noteOf("keywords that are not checked in responses", uncheckedKeywords(checkedSchemas)),
-      ...notesOf(baselines, (baseline) => baseline.notes),
     ],
     trials: {
       labels: new Map(routes.map(({ name, label }) => [name, label])),

@@ -1,8 +1,8 @@
 /** Summarizes how much of a test suite is searched for bugs, and why the rest is not. */
-import { counted } from "../../../engine/check/wording.ts";
+import { counted, shortList } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { listed, noteOf } from "../generated-workload.ts";
+import { noteOf } from "../generated-workload.ts";
 import { distinctOf, type Replays, REPLAYS_MAX } from "./choose.ts";
 import type { TestRequest } from "./suite.ts";
 
@@ -30,7 +30,7 @@ export function summaryOf(requests: readonly TestRequest[], replays: Replays): R
   const causes = [...groupBy(leftOut, ({ cause }) => cause)].map(([cause, all]) => {
     const { test, detail } = all[0];
     const first = [test && `in ${test}`, shortened(detail, DETAIL_LENGTH_MAX)].filter(Boolean).join(": ");
-    return `${counted(all.length, "request")} left out, since ${cause}: ${listed(labelsOf(all))}${first && ` (${first})`}`;
+    return `${counted(all.length, "request")} left out, since ${cause}: ${shortList(labelsOf(all))}${first && ` (${first})`}`;
   });
   const others = requests.filter(({ id }) => !replays.has(id));
   return {

@@ -1,7 +1,8 @@
 /** Reports which recorded requests succeeded in the fault-free replay, as outcomes and as notes for the user. */
+import { shortList } from "../../../engine/check/wording.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
-import { finalCheckNote, listed, noteOf, type Outcome } from "../generated-workload.ts";
+import { finalCheckNote, noteOf, type Outcome } from "../generated-workload.ts";
 import { isRead, labelOf, isReadOnlyPost } from "./http-request.ts";
 import type { Baseline } from "./replay/baseline.ts";
 import { hasRecorded } from "./replay/recorded-values.ts";
@@ -92,7 +93,8 @@ export function notesOn(operations: Operations, baseline: Baseline): string[] {
   );
   const isExisting = signIn.some(({ template }) => !template.isRead && !namesNewAccount(template));
   const labels = (names: Iterable<string>): string =>
-    listed([...new Set([...names].map((name) => service.templates.get(name)?.label ?? name))]) || "nothing";
+    shortList([...new Set([...names].map((name) => service.templates.get(name)?.label ?? name))]) ||
+    "nothing";
   const labelsWhere = (test: (template: Template) => boolean): string[] => [
     ...new Set([...service.templates.values()].filter(test).map(({ label }) => label)),
   ];

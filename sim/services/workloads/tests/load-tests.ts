@@ -1,5 +1,6 @@
 /** Builds the workload and invariant for `tests()`. This module is loaded only when a system uses `tests()`. */
 import { z } from "zod";
+import { shortList } from "../../../engine/check/wording.ts";
 import type { Invariant } from "../../../engine/contract/invariant.ts";
 import type { Plan } from "../../../engine/contract/plan.ts";
 import { requireFile } from "../../nodejs/program/program-error.ts";
@@ -8,7 +9,6 @@ import { resolveInProject } from "../../nodejs/program/resolve/resolve.ts";
 import {
   FINAL_ID,
   type GeneratedWorkload,
-  listed,
   notesOf,
   onceWithoutFaults,
   settingsOf,
@@ -147,8 +147,8 @@ const testsPassAgain: Invariant = {
     const [first, ...others] = failures;
     if (first === undefined) return [];
     const notes = [
-      ...(first.answers.length === 0 ? [] : [`Its requests: ${listed(first.answers)}`]),
-      ...(others.length === 0 ? [] : [`Also failing: ${listed(others.map(({ name }) => `"${name}"`))}`]),
+      ...(first.answers.length === 0 ? [] : [`Its requests: ${shortList(first.answers)}`]),
+      ...(others.length === 0 ? [] : [`Also failing: ${shortList(others.map(({ name }) => `"${name}"`))}`]),
     ];
     const summary = `"${first.name}" of ${first.file} kept failing at the end, when no fault was active: ${first.error}`;
     return [{ invariant: "tests-pass-again", key: null, summary, operations, notes }];

@@ -1,0 +1,101 @@
+/** Renders a service's finding for the terminal: what went wrong, the calls, what differed, and the advice. */
+import { outputText } from "../../../engine/files/output.ts";
+import { shortened } from "../../../engine/text/shortened.ts";
+import type { FindingStory } from "../../search/diagnosis.ts";
+import { ADVICE, TRIAL_SCENARIOS } from "../../trials/trials.ts";
+import { causeSentences, causeWithNotes } from "../campaign/cause-text.ts";
+import type { Page } from "../text/page.ts";
+import { counted } from "../text/units.ts";
+import { visible } from "../text/visible.ts";
+import { INDENT, indented, paragraph } from "../text/wrap.ts";
+
+/** How much of a finding the default output shows: as the first of a report, as a further one, or alone on the screen. */
+const SIZES = {
+  first: { stepLinesMax: 8, factLinesMax: 3, advice: [ADVICE.repair, ADVICE.accept] },
+  further: { stepLinesMax: 0, factLinesMax: 2, advice: [ADVICE.repair] },
+  alone: { stepLinesMax: 13, factLinesMax: 6, advice: Object.values(ADVICE) },
+};
+export type FindingSize = keyof typeof SIZES;
+
+const STEP_INDENT = INDENT.repeat(2);
+/** In a step that is too wide, this much of the response is kept. */
+const RESPONSE_WIDTH = 32;
+
+const isAdvice = (note: string, kinds: readonly string[] = Object.values(ADVICE)): boolean =>
+  kinds.some((start) => note.startsWith(start));
+
+/** A title such as "Race at shop.js:16 (check no-races, rule lost-update)". Null unless a search of requests found the bug. */
+export function searchTitle(name: string, { source, rule }: FindingStory): string | null {
+  const search = Object.values(TRIAL_SCENARIOS).find(({ checks, warning }) =>
+    [...checks, warning].some((each) => each === name),
+  );
+  if (search === undefined) return null;
+  const place = source === null ? "" : ` at ${source.file}:${source.line}`;
+  const labels = [name === search.warning ? name : `check ${name}`, ...(rule ? [`rule ${rule}`] : [])];
+  return visible(`${search.finding}${place} (${labels.join(", ")})`);
+}
+
+/**
+ * Renders everything of a finding below its title and summary.
+ *
+ * @param name the violated check, or the warning
+ * @param printed the notes of the findings that are printed earlier, whose advice is not repeated
+ */
+export function storyLines(
+  name: string,
+  story: FindingStory,
+  page: Page,
+  size: FindingSize,
+  printed: readonly string[] = [],
+): string[] {
+  if (page.isBrief !== true)
+    return [
+      ...indented(story.steps.map(visible), STEP_INDENT),
+      ...causeWithNotes(story).flatMap((text) => paragraph(text, page)),
+    ];
+  const { stepLinesMax, factLinesMax, advice } = SIZES[size];
+  const { source, explanation, notes } = story;
+  const isPlaceNamed =
+    searchTitle(name, story) !== null || explanation?.includes(`${source?.file}:${source?.line}`) === true;
+  const cause = causeSentences({ ...story, rule: undefined, source: isPlaceNamed ? null : source });
+  const facts = notes.filter((note) => !isAdvice(note)).map((note) => cutParagraph(note, factLinesMax, page));
+  let roomLeft = factLinesMax;
+  return [
+    ...stepLines(story.steps, stepLinesMax, page),
+    ...cause.flatMap((text) => paragraph(text, page)),
+    ...facts.filter(({ length }) => (roomLeft -= length) >= 0).flat(),
+    ...notes
+      .filter((note) => isAdvice(note, advice) && !printed.includes(note))
+      .flatMap((note) => paragraph(note, page)),
+  ];
+}
+
+/** Like `paragraph`, but ends with an ellipsis if the text needs more lines. */
+export function cutParagraph(text: string, lineCountMax: number, page: Page): string[] {
+  // Hide secrets before any text is cut, since a part of one would not be recognized.
+  const lines = paragraph(outputText(text), page);
+  if (lines.length <= lineCountMax) return lines;
+  return [...lines.slice(0, lineCountMax - 1), shortened(`${lines[lineCountMax - 1]} …`, page.width)];
+}
+
+function stepLines(steps: readonly string[], countMax: number, { width, style }: Page): string[] {
+  if (countMax === 0 || steps.length === 0) return [];
+  const lines = steps.map((step) => narrowed(STEP_INDENT + visible(outputText(step)), width));
+  const half = Math.floor(countMax / 2);
+  const cutCount = lines.length - 2 * half;
+  if (cutCount > 1)
+    lines.splice(
+      half,
+      cutCount,
+      style.faint(`${STEP_INDENT}(${counted(cutCount, "more line")} with --full)`),
+    );
+  return [`${INDENT}The calls that led to it, in order:`, ...lines];
+}
+
+/** Shortens a step's request rather than its response, which often shows the failure. */
+function narrowed(step: string, width: number): string {
+  const arrowAt = step.lastIndexOf(" → ");
+  if (step.length <= width || arrowAt === -1) return shortened(step, width);
+  const response = shortened(step.slice(arrowAt), Math.max(RESPONSE_WIDTH, width - arrowAt));
+  return shortened(step.slice(0, arrowAt), width - response.length) + response;
+}

@@ -1,0 +1,118 @@
+/** The default output for the failures of a service: once for each cause, and short. */
+import { expect, test } from "vitest";
+import { renderFailures, renderNew } from "../../../sim/campaign/report/campaign/failures.ts";
+import { plainPage } from "../../../sim/campaign/report/text/page.ts";
+import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
+import type { Finding } from "../../../sim/campaign/search/findings.ts";
+import { trialFinding } from "../../../sim/services/trials/results.ts";
+
+const brief = { ...plainPage, width: 100, isBrief: true };
+const commandOf = ({ seed, savedPlan }: Finding): string => `replay ${savedPlan ?? seed}`;
+const LONG_STEP = `fails  shop.js:9  insert into orders values ('${"x".repeat(80)}') → 57014 canceled`;
+
+function failure(seed: number, route: string, cause: string, steps = [LONG_STEP]): Finding {
+  const summary = `${route} is half done.`;
+  const violation = trialFinding({
+    invariant: "all-or-none",
+    rule: "rest-never-comes",
+    cause,
+    route,
+    summary,
+    steps,
+    source: { file: "shop.js", line: seed },
+    notes: ["Missing: a new row."],
+    repairs: "one transaction",
+    accept: cause,
+    operations: [],
+  });
+  return {
+    kind: "violation",
+    name: "all-or-none",
+    scenario: "partial-failures",
+    policy: "./shop.sim.ts",
+    system: "./shop.sim.ts",
+    seed,
+    seedCount: 1,
+    seedsRun: 50,
+    summary,
+    shape: [cause],
+    routes: [{ route, seed }],
+    divergence: null,
+    violation,
+  } as unknown as Finding;
+}
+
+const orders = failure(1, "POST /orders", "rest-never-comes after a failed call: orders");
+const killed = failure(2, "POST /orders", "rest-never-comes after a kill: orders");
+const imports = failure(3, "POST /imports", "rest-never-comes after a failed call: orders");
+const users = failure(4, "POST /users", "rest-never-comes after a failed call: users");
+
+const report = (findings: Finding[], printed: Finding[] = [], page: typeof plainPage = brief): string[] =>
+  renderFailures(groupFindings(findings), commandOf, page, printed);
+
+test("a further failure takes a few lines, and does not repeat the advice of the first", () => {
+  expect(report([orders, users])).toEqual([
+    "",
+    "2 UNEXPECTED problems",
+    "",
+    "Mishandled fault at shop.js:1 (check all-or-none, rule rest-never-comes)",
+    "  POST /orders is half done.",
+    "  The calls that led to it, in order:",
+    `    fails  shop.js:9  insert into orders values ('${"x".repeat(32)}… → 57014 canceled`,
+    "  Missing: a new row.",
+    "  Usual repairs: one transaction.",
+    "  To accept it as intended, add to your .sim.ts file: rest-never-comes after a failed call: orders.",
+    "  replay 1",
+    "",
+    "Mishandled fault at shop.js:4 (check all-or-none, rule rest-never-comes)",
+    "  POST /users is half done.",
+    "  Missing: a new row.",
+    "  replay 4",
+  ]);
+});
+
+test("a bug is printed when it is first found, and the report adds only its other routes and faults", () => {
+  const printed: Finding[] = [];
+  const counts = [orders, killed, imports].map(
+    (each) => renderNew(groupFindings([each]), commandOf, brief, printed).length,
+  );
+  expect(counts).toEqual([9, 0, 0]);
+  expect(report([orders, killed, imports], printed)).toEqual([
+    "",
+    "The bug at shop.js:1 also affects POST /imports.",
+    "The bug at shop.js:1 also occurs after a kill, so it counts as 2 problems.",
+  ]);
+});
+
+test("the report describes a failure that was not printed during the search", () => {
+  expect(report([orders, users], [orders])).toContain("  POST /users is half done.");
+});
+
+test("the report names the saved plan of a printed failure that no seed identifies", () => {
+  expect(report([{ ...orders, savedPlan: "a.plan.json" }], [orders])).toEqual([
+    "",
+    "To replay the bug at shop.js:1: replay a.plan.json",
+  ]);
+});
+
+test("a failure with a hundred long steps takes at most 20 lines of 100 columns", () => {
+  const steps = Array.from({ length: 100 }, () => LONG_STEP);
+  const lines = report([failure(1, "POST /orders", "rest-never-comes: orders", steps)]);
+  expect(lines.length).toBeLessThanOrEqual(20);
+  expect(Math.max(...lines.map(({ length }) => length))).toBe(100);
+  expect(lines).toContain("    (92 more lines with --full)");
+});
+
+test("of 25 failures, the default output describes 20 and counts the rest", () => {
+  const all = Array.from({ length: 25 }, (_, at) =>
+    failure(at + 1, `POST /${at}`, `rest-never-comes: t${at}`),
+  );
+  expect(report(all).filter((line) => line.endsWith("is half done."))).toHaveLength(20);
+  expect(report(all).at(-1)).toBe("--full shows 5 more problems.");
+});
+
+test("--full prints each failure with all of its steps and advice", () => {
+  const lines = report([orders, killed, users], [], plainPage);
+  for (const line of [`    ${LONG_STEP}`, "  Usual repairs: one transaction.", "  Rule: rest-never-comes."])
+    expect(lines.filter((each) => each === line)).toHaveLength(3);
+});
