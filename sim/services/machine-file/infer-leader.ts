@@ -1,67 +1,97 @@
 /**
- * Infers the leader from the messages between replicas, without knowing their protocol. The first leader is the machine that keeps
- * sending to all others, while they reply only to it. The words that set its messages apart then identify each later leader at its
- * first message, before anybody has received that message.
+ * Infers the leader from who sends requests to whom, without reading the messages. The writes that follow each other closely
+ * between two replicas form an exchange, and the replica that opens the exchange is the requester. There are two rules:
+ *
+ * 1. A replica leads if it alone keeps opening exchanges, and the others respond.
+ * 2. The first leader shows how large a vote request and a heartbeat are. A candidate has won when its vote request is followed by
+ *    one that is large enough for a heartbeat. So a later leader is recognized before anybody has received its first message.
  */
 
-interface Message {
-  readonly from: string;
-  readonly to: string;
+interface Exchange {
+  readonly requester: string;
+  readonly responder: string;
+  readonly first: Request;
+  latestUs: number;
+  hasResponse: boolean;
+}
+
+/** A request may consist of several writes at the same time, such as a header and its body. */
+interface Request {
   readonly atUs: number;
-  readonly words: readonly string[];
+  size: number;
+  writeCount: number;
+  /** The time of the previous request on this link, if that was a vote request. */
+  readonly voteUs: number;
 }
 
-/** How many similar messages in a row a machine must send to each other replica, for them to count as heartbeats. */
-const ROUNDS = 4;
-const MESSAGES_KEPT = 200;
+/** A longer pause ends an exchange. It exceeds a round trip with a disk sync, and is shorter than the interval of heartbeats. */
+const PAUSE_US = 20_000;
+/** How soon after its vote request a winner sends the next request. With a slow disk it takes longer, and only rule 1 applies. */
+const VICTORY_US = 40_000;
+/** How many exchanges in a row count as heartbeats, for each follower. */
+const HEARTBEATS = 4;
 
-const hasAll = (message: Message, words: readonly string[]): boolean =>
-  words.every((word) => message.words.includes(word));
+export class LeaderInference {
+  leader: string | undefined;
+  private readonly replicas: readonly string[];
+  /** The latest exchange of each pair of replicas, and the latest request on each link. */
+  private readonly exchanges = new Map<string, Exchange>();
+  private readonly requests = new Map<string, Request>();
+  /** The latest exchanges that got a response, as far back as they have the same requester. */
+  private streak: Exchange[] = [];
+  /** Sizes vary with the numbers in a message, so a size may be off by less than `margin`. */
+  private sizes = { vote: 0, heartbeat: 0, margin: 0, writeCount: Infinity };
 
-/** Returns the words of the leader's heartbeats and of its last request before them, if the other replicas follow it. */
-function learnWords(messages: readonly Message[], replicas: readonly string[], leader: string) {
-  const followers = replicas.filter((machine) => machine !== leader);
-  const own = messages.filter(({ from }) => from === leader);
-  const beats = followers.flatMap((follower) => own.filter(({ to }) => to === follower).slice(-ROUNDS));
-  const common = beats.at(-1)?.words ?? [];
-  if (beats.filter((beat) => hasAll(beat, common)).length < ROUNDS * followers.length) return undefined;
-  const sinceUs = Math.min(...beats.map(({ atUs }) => atUs));
-  const replies = messages.filter(({ from, atUs }) => from !== leader && atUs >= sinceUs);
-  const haveReplied = followers.every((follower) => replies.some(({ from }) => from === follower));
-  if (!haveReplied || replies.some(({ to }) => to !== leader)) return undefined;
-  const campaign = own.findLast((message) => !hasAll(message, common))?.words ?? [];
-  const usedOtherwise = new Set([...campaign, ...replies.flatMap(({ words }) => words)]);
-  const heartbeat = common.filter((word) => !usedOtherwise.has(word));
-  return heartbeat.length === 0 ? undefined : { heartbeat, campaign };
-}
+  constructor(replicas: readonly string[]) {
+    this.replicas = replicas;
+  }
 
-/** Returns a function that takes each write from one replica to another, and says whether its sender has just become leader. */
-export function createLeaderInference(replicas: readonly string[]) {
-  const messages: Message[] = [];
-  /** The machines that have led since they last ran for election. A deposed leader may go on sending heartbeats. */
-  const leading = new Set<string>();
-  let learned: ReturnType<typeof learnWords>;
-  /** The latest leader, and how many other messages it has sent since its last heartbeat. Many mean that it is a follower. */
-  let latest = { machine: "", replyCount: 0 };
+  noteWrite(from: string, to: string, atUs: number, size: number): void {
+    const pair = [from, to].sort().join();
+    const last = this.exchanges.get(pair);
+    const open = last !== undefined && atUs - last.latestUs <= PAUSE_US ? last : undefined;
+    if (open !== undefined) open.latestUs = atUs;
+    if (open?.responder === from) return this.noteResponse(open);
+    const first = this.noteRequest(from, to, atUs, size);
+    this.exchanges.set(
+      pair,
+      open ?? { requester: from, responder: to, first, latestUs: atUs, hasResponse: false },
+    );
+  }
 
-  return (from: string, to: string, atUs: number, text: string): boolean => {
-    const last = messages.at(-1);
-    if (last?.atUs !== atUs) for (const each of replicas) learned ??= learnWords(messages, replicas, each);
-    // The header and the body of one message may be separate writes.
-    const header = last?.atUs === atUs && last.from === from && last.to === to ? messages.pop() : undefined;
-    const words = [...(header?.words ?? []), ...(text.match(/\b[a-z_]+\b/gi) ?? [])];
-    const message = { from, to, atUs, words };
-    if (messages.push(message) > MESSAGES_KEPT) messages.shift();
-    if (learned === undefined) return false;
-    if (!hasAll(message, learned.heartbeat)) {
-      if (hasAll(message, learned.campaign)) leading.delete(from);
-      if (from === latest.machine) latest.replyCount++;
-      return false;
+  private isVote(size: number): boolean {
+    return Math.abs(size - this.sizes.vote) < this.sizes.margin;
+  }
+
+  private noteRequest(from: string, to: string, atUs: number, size: number): Request {
+    const last = this.requests.get(`${from} ${to}`);
+    const isContinued = last?.atUs === atUs && last.writeCount < this.sizes.writeCount;
+    const voteUs = last !== undefined && this.isVote(last.size) ? last.atUs : -Infinity;
+    const request = isContinued ? last : { atUs, size: 0, writeCount: 0, voteUs };
+    request.size += size;
+    request.writeCount++;
+    this.requests.set(`${from} ${to}`, request);
+    const isLarge = request.size > this.sizes.heartbeat - this.sizes.margin && !this.isVote(request.size);
+    // Requests at the same time are old ones that have waited for a connection.
+    if (isLarge && atUs > request.voteUs && atUs <= request.voteUs + VICTORY_US) {
+      this.leader = from;
+      this.streak = [];
     }
-    const isNew = from !== latest.machine;
-    if (isNew && leading.has(from) && latest.replyCount <= ROUNDS * replicas.length) return false;
-    leading.add(from);
-    latest = { machine: from, replyCount: 0 };
-    return isNew;
-  };
+    return request;
+  }
+
+  private noteResponse(exchange: Exchange): void {
+    const { requester, first, hasResponse } = exchange;
+    exchange.hasResponse = true;
+    if (hasResponse || this.isVote(first.size)) return;
+    if (this.streak[0]?.requester !== requester) this.streak = [];
+    if (this.streak.push(exchange) < HEARTBEATS * (this.replicas.length - 1)) return;
+    if (this.leader === undefined) {
+      // Before any fault, all other replicas must follow.
+      if (new Set(this.streak.map(({ responder }) => responder)).size < this.replicas.length - 1) return;
+      const { size: vote, writeCount } = (this.streak[0] as Exchange).first;
+      this.sizes = { vote, heartbeat: first.size, margin: Math.abs(vote - first.size) / 2, writeCount };
+    }
+    this.leader = requester;
+  }
 }

@@ -8,14 +8,12 @@ import type { Outgoing, StepListener } from "../../engine/world/moments.ts";
 import type { WatchedSystem } from "../effects/watch-effects.ts";
 import { decodePacket } from "../nodejs/datagrams/packet.ts";
 import { calledMachines, type Deployment } from "./deployment.ts";
-import { createLeaderInference } from "./infer-leader.ts";
-
-const BYTES_READ = 1000;
+import { LeaderInference } from "./infer-leader.ts";
 
 export function watchLeaders(deployment: Deployment, { kernel, world: { moments } }: WatchedSystem) {
   const replicas = calledMachines(deployment);
   const { fact, log } = deployment.leader || {};
-  const hasBecomeLeader = (fact ?? log) === undefined ? createLeaderInference(replicas) : () => false;
+  const inference = (fact ?? log) === undefined ? new LeaderInference(replicas) : undefined;
   const elected: string[] = [];
   const namesOfClients = new Set<string>();
 
@@ -27,7 +25,8 @@ export function watchLeaders(deployment: Deployment, { kernel, world: { moments 
 
   function wrote(from: string, to: string, bytes: Buffer, message: Outgoing): void {
     if (from === to || !replicas.includes(from) || !replicas.includes(to)) return;
-    if (hasBecomeLeader(from, to, kernel.nowUs, bytes.toString("latin1", 0, BYTES_READ))) elect(from);
+    inference?.noteWrite(from, to, kernel.nowUs, bytes.length);
+    if (inference?.leader !== undefined && inference.leader !== elected.at(-1)) elect(inference.leader);
     moments.note(from, "sends", REPLICA_MESSAGE, { ...message, receiver: () => to });
   }
 

@@ -1,9 +1,10 @@
 // Registers, replicated by Raft over HTTP or UDP. The leader reads under a lease, and followers redirect requests to it.
-// It reports no facts and prints nothing, so only its traffic shows the leader, and only clients can see its bugs.
+// By default it reports no facts and prints nothing, so only its traffic shows the leader, and only clients can see its bugs.
 import { createSocket } from "node:dgram";
 import fs from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
+import { fact } from "cache-sim/assert";
 import { bug } from "./service.mjs";
 
 const self = process.env.HOSTNAME;
@@ -73,12 +74,22 @@ function awaitLeader() {
 function stand() {
   awaitLeader();
   if (role === "leader") return;
+  if (process.env.PRE_VOTE === undefined) return campaign();
+  const before = term;
+  peers.forEach(async (peer) => {
+    const response = await call(peer, { rpc: "prevote", length: log.length, lastTerm: log.at(-1).term });
+    if (response?.ok && term === before && !hasHeardLeader()) campaign();
+  });
+}
+
+function campaign() {
   [term, vote, role, leader] = [term + 1, self, "candidate", null];
   save();
   peers.forEach(async (peer) => {
     const response = await call(peer, { rpc: "vote", length: log.length, lastTerm: log.at(-1).term });
     if (role !== "candidate" || !response?.ok || (response.term < term && !bug("stale-vote"))) return;
     [role, leader] = ["leader", self];
+    if (process.env.REPORTS_ELECTIONS !== undefined) fact("elected", [term, self]);
     confirmedMs.clear();
     for (const each of peers) next.set(each, log.length);
     propose({});
@@ -117,19 +128,21 @@ function commitUpTo(index) {
   }
 }
 
+const hasHeardLeader = () => hasLease() || performance.now() - heardMs < ELECTION_MS;
+const isUpToDate = ({ length, lastTerm }) => (lastTerm - log.at(-1).term || length - log.length) >= 0;
+
 function handle(request) {
   // A lease relies on this: nobody votes soon after hearing from a leader, or after a restart.
-  if (request.rpc === "vote" && (hasLease() || performance.now() - heardMs < ELECTION_MS))
-    return { term, ok: false };
+  if (request.rpc !== "append" && hasHeardLeader()) return { term, ok: false };
+  if (request.rpc === "prevote") return { term, ok: request.term >= term && isUpToDate(request) };
   if (request.term > term) follow(request.term);
   if (request.term < term) return { term, ok: false };
   return { term, ...(request.rpc === "vote" ? grantVote(request) : append(request)) };
 }
 
-function grantVote({ from, length, lastTerm }) {
-  if ((lastTerm - log.at(-1).term || length - log.length) < 0 || (vote ?? from) !== from)
-    return { ok: false };
-  vote = from;
+function grantVote(request) {
+  if (!isUpToDate(request) || (vote ?? request.from) !== request.from) return { ok: false };
+  vote = request.from;
   save();
   awaitLeader();
   return { ok: true };

@@ -4,6 +4,7 @@ import fs from "node:fs";
 import { connect, createServer } from "node:net";
 import { always, fact, reachable } from "cache-sim/assert";
 import { bug, serve, warn } from "./service.mjs";
+import { wire } from "./wire.mjs";
 
 const self = process.env.HOSTNAME;
 const peers = ["raft-1", "raft-2", "raft-3"].filter((name) => name !== self);
@@ -30,7 +31,7 @@ function save() {
   }
 }
 
-const write = (socket, message) => socket.write(`${JSON.stringify({ ...message, from: self, term })}\n`);
+const write = (socket, message) => socket.write(wire.encode({ ...message, from: self, term }));
 
 function send(peer, message) {
   let link = links.get(peer);
@@ -43,12 +44,12 @@ function send(peer, message) {
 
 function listen(socket) {
   const link = { socket, heardMs: performance.now() };
-  let rest = "";
+  let rest = Buffer.alloc(0);
   socket.on("error", warn).on("data", (bytes) => {
     link.heardMs = performance.now();
-    const lines = (rest + bytes).split("\n");
-    rest = lines.pop();
-    for (const message of lines.map((line) => JSON.parse(line))) {
+    const [messages, incomplete] = wire.decode(Buffer.concat([rest, bytes]));
+    rest = incomplete;
+    for (const message of messages) {
       if (message.term > term) {
         [term, vote, role, leader] = [message.term, null, "follower", null];
         save();

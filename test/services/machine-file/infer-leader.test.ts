@@ -1,70 +1,103 @@
 import { expect, test } from "vitest";
-import { createLeaderInference } from "../../../sim/services/machine-file/infer-leader.ts";
+import { LeaderInference } from "../../../sim/services/machine-file/infer-leader.ts";
 
 const REPLICAS = ["a", "b", "c"];
-const HEADER = "POST /peer HTTP/1.1\r\nhost: store\r\n\r\n";
-const VOTE = [HEADER, '{"rpc":"vote","term":1}'];
-const APPEND = [HEADER, '{"rpc":"append","term":1,"entries":[]}'];
-const REPLY = ['HTTP/1.1 200 OK\r\n\r\n{"term":1,"ok":true}'];
+/** The sizes of messages in bytes, which is all that the inference sees of them. */
+const [PRE_VOTE, VOTE, APPEND, RESPONSE] = [43, 40, 70, 20];
 
 function createCluster() {
-  const hasBecomeLeader = createLeaderInference(REPLICAS);
-  const elected: string[] = [];
+  const inference = new LeaderInference(REPLICAS);
   let nowUs = 0;
-  function send(from: string, to: string, writes: readonly string[]): void {
-    nowUs += 1000;
-    for (const text of writes) if (hasBecomeLeader(from, to, nowUs, text)) elected.push(from);
+  const wait = (ms: number): void => void (nowUs += ms * 1000);
+  /** Writes a header and a body for each message, as an HTTP client may. */
+  function send(from: string, to: string, ...sizes: number[]): void {
+    wait(2);
+    for (const part of sizes.flatMap((size) => [100, size])) inference.noteWrite(from, to, nowUs, part);
   }
-  function broadcast(from: string, writes: readonly string[], rounds = 1): void {
-    for (let round = 0; round < rounds; round++)
-      for (const to of REPLICAS.filter((each) => each !== from)) {
-        send(from, to, writes);
-        send(to, from, REPLY);
-      }
+  function call(from: string, receivers: readonly string[], size: number): void {
+    for (const to of receivers) send(from, to, size);
+    for (const to of receivers) send(to, from, RESPONSE);
   }
-  return { elected, send, broadcast };
+  function heartbeats(from: string, receivers: readonly string[], count: number, size = APPEND): void {
+    for (let round = 0; round < count; round++) {
+      wait(50);
+      call(from, receivers, size);
+    }
+  }
+  return { inference, wait, send, call, heartbeats };
 }
 
-function ledByA() {
+function ledByA(election = [VOTE]) {
   const cluster = createCluster();
-  cluster.broadcast("a", VOTE);
-  cluster.broadcast("a", APPEND, 5);
+  for (const size of [...election, APPEND]) cluster.call("a", ["b", "c"], size);
+  cluster.heartbeats("a", ["b", "c"], 4);
+  expect(cluster.inference.leader).toBe("a");
+  cluster.wait(300);
   return cluster;
 }
 
-test("a later leader is recognized at its first heartbeat, and not at its vote request to the same route", () => {
-  const { elected, send } = ledByA();
-  send("b", "c", VOTE);
-  expect(elected).toEqual(["a"]);
-  send("b", "c", APPEND);
-  expect(elected).toEqual(["a", "b"]);
+test.each([
+  ["a vote", [VOTE]],
+  ["a pre-vote and a vote", [PRE_VOTE, VOTE]],
+])("after %s, a later leader is recognized at its first message and no earlier", (_, election) => {
+  const { inference, call, send } = ledByA(election);
+  for (const size of election) call("b", ["c"], size + 1);
+  expect(inference.leader).toBe("a");
+  send("b", "c", APPEND + 50);
+  expect(inference.leader).toBe("b");
 });
 
-test("the heartbeats of a deposed leader count only after it has run for election again", () => {
-  const { elected, send } = ledByA();
-  send("b", "c", APPEND);
-  for (let count = 0; count < 50; count++) send("a", "c", APPEND);
-  expect(elected).toEqual(["a", "b"]);
-  send("a", "c", VOTE);
-  send("a", "c", APPEND);
-  expect(elected).toEqual(["a", "b", "a"]);
+test("if votes and heartbeats have the same size, a later leader is recognized by its heartbeats", () => {
+  const { inference, call, heartbeats } = ledByA([APPEND]);
+  call("b", ["c"], APPEND);
+  expect(inference.leader).toBe("a");
+  heartbeats("b", ["c"], 8);
+  expect(inference.leader).toBe("b");
 });
 
-test("one stale heartbeat does not leave a follower in the role of the leader", () => {
-  const { elected, send, broadcast } = ledByA();
-  send("b", "c", APPEND);
-  broadcast("a", APPEND, 20);
-  expect(elected).toEqual(["a", "b", "a"]);
+test("a candidate that is rejected again and again does not lead", () => {
+  const { inference, heartbeats } = ledByA();
+  heartbeats("b", ["c"], 20, VOTE);
+  expect(inference.leader).toBe("a");
+});
+
+test("two candidates that reject each other do not lead", () => {
+  const { inference, send } = ledByA();
+  for (const size of [VOTE, RESPONSE]) {
+    send("b", "c", size);
+    send("c", "b", size);
+  }
+  expect(inference.leader).toBe("a");
+});
+
+test("a deposed leader whose last requests get responses does not lead again", () => {
+  const { inference, call, heartbeats } = ledByA();
+  for (const size of [VOTE, APPEND]) call("b", ["c"], size);
+  heartbeats("a", ["c"], 3);
+  expect(inference.leader).toBe("b");
+});
+
+test("old requests that leave together on a new connection are no election", () => {
+  const { inference, send } = ledByA();
+  send("b", "c", VOTE, APPEND);
+  expect(inference.leader).toBe("a");
 });
 
 test("replicas that all send heartbeats have no leader", () => {
-  const { elected, broadcast } = createCluster();
-  for (let round = 0; round < 20; round++) for (const machine of REPLICAS) broadcast(machine, APPEND);
-  expect(elected).toEqual([]);
+  const { inference, heartbeats } = createCluster();
+  for (let round = 0; round < 20; round++) {
+    heartbeats("a", ["b", "c"], 1);
+    heartbeats("b", ["a", "c"], 1);
+    heartbeats("c", ["a", "b"], 1);
+  }
+  expect(inference.leader).toBeUndefined();
 });
 
-test("a candidate that gets no replies is not a leader", () => {
-  const { elected, send } = createCluster();
-  for (let round = 0; round < 20; round++) for (const to of ["b", "c"]) send("a", to, VOTE);
-  expect(elected).toEqual([]);
+test("the first leader needs responses from all other replicas", () => {
+  const { inference, send, heartbeats } = createCluster();
+  for (let round = 0; round < 20; round++) {
+    heartbeats("a", ["b"], 1);
+    send("a", "c", APPEND);
+  }
+  expect(inference.leader).toBeUndefined();
 });
