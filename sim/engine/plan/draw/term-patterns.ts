@@ -274,7 +274,7 @@ const rivals: DrawPattern = (drawn, keys) => ({
 /** Like `unheard`, and the old leader gets several writes to one key that it cannot replicate. */
 const stranded: DrawPattern = (drawn, keys, draw) => {
   const call = write("leader", keys);
-  const old = Array.from({ length: draw.pick("count", [1, 3, 5, 9]) }, (): TermSession => ["start", call]);
+  const old = Array.from({ length: draw.pick("count", [3, 5, 9, 9]) }, (): TermSession => ["start", call]);
   const { fault, sessions } = unheard(drawn, keys, draw);
   return { fault, sessions: [...old, ...sessions] };
 };
@@ -341,7 +341,7 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
     scoped(thenRestart(replacing, "leader"), "writes-one"),
   ],
   "inherited-entries": [stranded, inheriting, reading, reading],
-  "late-vote": [lateVote, competing],
+  "late-vote": [thenRestart(lateVote, "leader"), competing],
 };
 
 /**
