@@ -48,6 +48,7 @@ export type ShippedScenarioName =
   | "dense-partitions"
   | "dense-races"
   | "dense-retries"
+  | "dense-timeouts"
   | "disks-fill-up"
   | "drain-node"
   | "drawn-clusters"

@@ -54,10 +54,10 @@ export function adaptedScenario(scenario: Scenario, system: System): Scenario {
 
 /**
  * Returns the scenario's share of runs for a user's system. The stated weights are tuned for the built-in system, so they apply
- * only to the scenario sets `replicas` and `leaders`, which are tuned for systems with quorums.
+ * only to the scenario sets for programs. Of those, `replicas` is tuned for systems with quorums.
  */
 function weightOf({ tags, weight }: Scenario, { machines }: System): number {
-  if (tags.includes(SCENARIO_SETS.leaders)) return weight;
+  if (tags.includes(SCENARIO_SETS.leaders) || tags.includes(SCENARIO_SETS.dense)) return weight;
   if (!tags.includes(SCENARIO_SETS.replicas)) return 1;
   return hasQuorums(machines) ? weight : PAIR_WEIGHT;
 }

@@ -200,8 +200,9 @@ test.runIf(isFull)(
       "dense-partitions",
       "dense-races",
       "dense-retries",
+      "dense-timeouts",
     ]);
-    expect(rows.map(({ tally }) => tally.rerunCount)).toEqual([1, 0, 0, 0, 0]);
+    expect(rows.map(({ tally }) => tally.rerunCount)).toEqual([1, 0, 0, 0, 0, 0]);
   },
 );
 

@@ -11,6 +11,7 @@ import {
   type AimedFault,
   BUSIEST,
   isNamed,
+  RANDOM,
   RARE,
   REQUEST,
   RESULT,
@@ -333,6 +334,7 @@ function aimedText({
       [RARE]: "at a rare step",
       [BUSIEST]: "at the busiest machine",
       [UNUSUAL]: "at unusual steps",
+      [RANDOM]: "at random steps",
       [RESULT]: "after successful operations",
       [REQUEST]: "at unusual requests",
     }[target] ?? "at any step";

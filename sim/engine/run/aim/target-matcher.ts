@@ -7,6 +7,7 @@
  * - `each`: a different step kind for each seed, in rotation.
  * - `internal`: like `any`, but without client requests and their responses.
  * - `unusual`: a fraction of the steps that are not periodic (see `routine.ts`).
+ * - `random`: like `unusual`, but periodic steps count too, such as the poll that happens to return a job.
  * - `request`: a fraction of the unusual steps that are requests between programs, one at a time.
  * - `busiest`: a request of the machine that sends the most, which finds a leader without knowing the protocol.
  * - `result`: a fraction of a policy's successful client responses.
@@ -22,6 +23,7 @@ import {
   INTERNAL,
   isNamed,
   ON_MESSAGE,
+  RANDOM,
   RARE,
   REQUEST,
   RESULT,
@@ -80,11 +82,11 @@ function createBusiestMatcher({ effect, startMs }: AimedFault): Matcher {
  */
 const WITHOUT_MESSAGE = 0.25;
 
-function createUnusualMatcher({ effect, pick = 0, share = 1 }: AimedFault): Matcher {
+function createUnusualMatcher({ target, effect, pick = 0, share = 1 }: AimedFault): Matcher {
   const draw = createDraw(pick);
   let [count, hitsLeft] = [0, hitsMax(effect)];
   return ({ effects, isOfClients = false }, _nowUs, isUnusual = false) => {
-    if (!isUnusual || !effects.includes(effect)) return false;
+    if ((target === UNUSUAL && !isUnusual) || !effects.includes(effect)) return false;
     if (isOfClients && ON_MESSAGE.includes(effect)) return false;
     const chance = effects.includes("delay") ? share : share * WITHOUT_MESSAGE;
     return draw.at(count++).uniform("hit") < chance && hitsLeft-- > 0;
@@ -127,7 +129,7 @@ function createResultMatcher({ effect, pick = 0, share = 1 }: AimedFault): Match
 export function createTargetMatcher(fault: AimedFault, kinds: ReadonlyMap<string, StepKind>): Matcher {
   const { target, effect, pick = 0, number, persists = false, startMs, endMs } = fault;
   if (target === BUSIEST) return createBusiestMatcher(fault);
-  if (target === UNUSUAL) return createUnusualMatcher(fault);
+  if (target === UNUSUAL || target === RANDOM) return createUnusualMatcher(fault);
   if (target === REQUEST) return createRequestMatcher(fault);
   if (target === RESULT) return createResultMatcher(fault);
   let left = number;

@@ -56,11 +56,12 @@ export const INTERNAL = "internal";
 export const RARE = "rare";
 export const BUSIEST = "busiest";
 export const UNUSUAL = "unusual";
+export const RANDOM = "random";
 export const REQUEST = "request";
 export const RESULT = "result";
 
 /** The targets for which a fault hits each matching step only with the probability `share`. */
-export const SAMPLED: readonly unknown[] = [UNUSUAL, REQUEST, RESULT];
+export const SAMPLED: readonly unknown[] = [UNUSUAL, RANDOM, REQUEST, RESULT];
 
 export const isNamed = (target: string): boolean =>
   ![ANY, EACH, INTERNAL, RARE, BUSIEST, ...SAMPLED].includes(target);
@@ -85,7 +86,7 @@ function misplacedFields(given: {
     return [
       {
         field: "share",
-        message: "only the targets unusual, request and result have a share: use `persists`",
+        message: "only the targets unusual, random, request and result have a share: use `persists`",
       },
     ];
   return [];
@@ -105,7 +106,7 @@ export const aimed = defineFault({
     target: target
       .optional()
       .describe(
-        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal`, `rare`, `busiest`, `unusual`, `request` or `result`. Default: the seed chooses.",
+        "A step as `run --full` lists it; `each` for all steps and effects in turn, `any`, `internal`, `rare`, `busiest`, `unusual`, `random`, `request` or `result`. Default: the seed chooses.",
       ),
     persists: z
       .boolean()
@@ -121,7 +122,7 @@ export const aimed = defineFault({
     share: shareRange
       .optional()
       .describe(
-        "For the targets `unusual`, `request` and `result`: how many of these steps it hits. Default: all.",
+        "For the targets `unusual`, `random`, `request` and `result`: how many of these steps it hits. Default: all.",
       ),
     each: durationRange
       .optional()
@@ -133,12 +134,12 @@ export const aimed = defineFault({
     effect,
     /**
      * The program step that triggers the fault. Either a kind of step, as reports name it, or one of the selectors `any`, `each`,
-     * `internal`, `rare`, `busiest`, `unusual`, `request` and `result`.
+     * `internal`, `rare`, `busiest`, `unusual`, `random`, `request` and `result`.
      */
     target,
     /** The machine that the effect hits. Default: `self`. */
     on: victim.optional(),
-    /** For `unusual`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
+    /** For `unusual`, `random`, `request` and `result`: the probability of hitting each such step until `endMs`. Default: 1. */
     share: z.number().min(0).max(1).optional(),
     /**
      * A random number that selects the kind of step if `target` is `any`, `each` or `internal`. If `share` is set, it selects which
