@@ -1,6 +1,6 @@
 /**
  * How many bugs the default search finds in the programs of `programs/`, and whether it accuses the correct ones. Each search is the
- * command that a user would run, in a folder without scenarios.
+ * command that a user would run, in a folder without scenarios. It ends at the first failure, and gets no time to shrink it.
  */
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -96,7 +96,7 @@ export async function programFigures(print: (line?: string) => void, args: strin
       const result = await search(
         program,
         bug,
-        [...seeds(1_000_000), "--fail-fast", "--time-budget", "1h"],
+        [...seeds(1_000_000), "--fail-fast", "--time-budget", "1h", "--shrink-budget", "1ms"],
         seconds,
       );
       const isFound =

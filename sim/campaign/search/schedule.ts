@@ -8,6 +8,7 @@
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
+import { RACES } from "../trials/trials.ts";
 import { type Batch, pairsInBatch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
 import type { SeedResults } from "./ledger.ts";
@@ -35,6 +36,8 @@ export interface JobDemand {
   readonly needsPolicy?: boolean | undefined;
   /** Whether the job should run before all others, given its seeds so far, the time per seed, and all jobs' time. Default: never. */
   readonly goesFirst?: ((takenCount: number, msPerSeed: number, totalMs: number) => boolean) | undefined;
+  /** Whether the job must wait for the others, given how many seeds all jobs have had so far. Default: never. */
+  readonly waits?: ((seedCount: number) => boolean) | undefined;
 }
 
 /** Hands out the next seeds of a job, at most `count`. Null if it has no more. */
@@ -53,7 +56,7 @@ export function sameSeeds(seeds: SeedRange, jobs: readonly Job[] = []): TakeSeed
   };
 }
 
-interface JobShare extends Pick<JobDemand, "goesFirst" | "needsPolicy" | "firstTurn"> {
+interface JobShare extends Pick<JobDemand, "goesFirst" | "waits" | "needsPolicy" | "firstTurn"> {
   /** How many runs have tested nothing. Null once a run has tested something. */
   wastedCount: number | null;
   readonly weight: number;
@@ -90,10 +93,13 @@ const NOVELTY_MIN = 0.1;
 const NOVELTY_MAX = 10;
 /** A job is postponed only after this many runs that tested nothing, because one run may skip all its operations by chance. */
 const WASTED_RUNS_MAX = 3;
+/** About one minute of runs of Node.js programs. */
+const HEAD_START_SEEDS = 200;
 
 function initialShare(demand: JobDemand, index: number): JobShare {
-  const { weight, behaviour = noBehaviour, goesFirst, needsPolicy, firstTurn } = demand;
+  const { weight, behaviour = noBehaviour, goesFirst, waits, needsPolicy, firstTurn } = demand;
   return {
+    waits,
     firstTurn,
     needsPolicy,
     wastedCount: 0,
@@ -150,11 +156,13 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   return {
     next() {
       while (waiting.length > 0) {
-        const useful = waiting.filter(({ wastedCount }) => (wastedCount ?? 0) < WASTED_RUNS_MAX);
+        const seedCount = shares.reduce((sum, { takenCount }) => sum + takenCount, 0);
+        const ready = waiting.filter(({ waits }) => waits?.(seedCount) !== true);
+        const useful = ready.filter(({ wastedCount }) => (wastedCount ?? 0) < WASTED_RUNS_MAX);
         const candidates = useful.length > 0 ? useful : waiting;
         const dues = candidates.map(dueOf);
         const behind = candidates[dues.indexOf(Math.min(...dues))] as JobShare;
-        const share = waiting.find((each) => isUrgent(each, totalMs)) ?? behind;
+        const share = ready.find((each) => isUrgent(each, totalMs)) ?? behind;
         const jobIndex = shares.indexOf(share);
         const seeds = take(sizeOf(share), jobIndex);
         if (seeds !== null) {
@@ -225,6 +233,9 @@ function average(before: number | null, latest: number): number {
  * Divides a time budget among a campaign's jobs. If they ran in sequence, the later ones would get no time. A job with an
  * expectation about all its runs together can only be judged after every seed, so it goes first if there is time to finish it.
  * Jobs with `trials` are the cheapest way to find bugs, so they may use the first three quarters of the budget, in equal parts.
+ *
+ * Trials cannot check a system's own model or invariants, and one batch of trials may simulate many minutes. So if the system has
+ * such checks, only the races keep their priority. The other trials wait for `HEAD_START_SEEDS` runs, or until the last quarter.
  * @param leftMs the remaining budget, summed over the workers
  */
 export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () => number): Schedule {
@@ -236,7 +247,9 @@ export function shareBudget(jobs: readonly Job[], seeds: SeedRange, leftMs: () =
     const { scenario, policy, trials, weight = scenario.weight } = job;
     if (trials !== undefined) {
       const restMs = totalMs * (1 - (0.75 * (searches.indexOf(job) + 1)) / searches.length);
-      return { weight: jobs.length, goesFirst: () => leftMs() > restMs };
+      const mayWait = scenario.name !== RACES && jobs.some(({ hasOwnChecks }) => hasOwnChecks === true);
+      const waits = (count: number): boolean => mayWait && count < HEAD_START_SEEDS && leftMs() > totalMs / 4;
+      return { weight: jobs.length, goesFirst: () => leftMs() > restMs, waits };
     }
     const needsAll = expectationsFor(scenario, policy).some(({ measure }) => measure.isOfRun !== true);
     return {

@@ -343,6 +343,8 @@ export interface SystemMachines {
   readonly addedInstance?: string | undefined;
   /** The clock drift that shipped scenarios apply, in parts per million. Default: each scenario's own value. */
   readonly clockDriftPpm?: number | undefined;
+  /** Whether the machine file has a model or invariants. */
+  readonly hasOwnChecks?: boolean;
 }
 
 /** Whether a program has three or more replicas, and so probably uses quorums. */

@@ -33,6 +33,8 @@ export interface Job extends ScenarioOverrides {
   readonly firstTurn?: number | undefined;
   /** How many seeds it takes to run the scenario's list of simple cases. These seeds have priority over the random search. */
   readonly caseCount?: number | undefined;
+  /** Whether the runs check a model or invariants of the user's machine file. */
+  readonly hasOwnChecks?: boolean | undefined;
   /** Whether the job's results include coverage of the user's code. */
   readonly reportsCode?: boolean | undefined;
   /** For a scenario that tests pairs of requests for races: the list of pairs. Each seed is the number of one pair. */

@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
-import { countSeeds } from "../../../sim/engine/registry/job.ts";
+import { countSeeds, type Job } from "../../../sim/engine/registry/job.ts";
 import { toyScenario } from "./toy-harness.ts";
 
 const MS_PER_SEED = 10;
@@ -37,3 +37,46 @@ test("a scenario with a p99 limit runs all its seeds when time allows, while oth
 test("when time is short, a scenario with a p99 limit does not starve the other scenarios of seeds", () => {
   expect(Math.min(...seedsAfter(900, "read-p99 < 5ms"))).toBeGreaterThan(20);
 });
+
+/** The scenarios of the batches in their order. Each trial search has one pair, and each run takes `MS_PER_SEED`. */
+function orderOf(hasOwnChecks: boolean, budgetMs: number): string[] {
+  const jobs: Job[] = [
+    ...["races", "partial-failures"].map((name) => ({
+      scenario: toyScenario(name),
+      policy: "central",
+      trials: { pairs: [{}] } as unknown as Job["trials"],
+      seeds: { first: 1, last: 1 },
+    })),
+    { scenario: toyScenario("random"), policy: "central", hasOwnChecks },
+  ];
+  let leftMs = budgetMs;
+  const schedule = shareBudget(jobs, { first: 1, last: 1000 }, () => leftMs);
+  const names: string[] = [];
+  for (let { value } = schedule.next(); value !== undefined && leftMs > 0; { value } = schedule.next()) {
+    const seedCount = countSeeds(value.seeds);
+    const busyMs = seedCount * MS_PER_SEED;
+    const results = { seeds: value.seeds, tally: { ...emptyTally, seedCount }, busyMs, failedSeeds: [] };
+    schedule.add(value.jobIndex, results);
+    names.push(...Array.from({ length: seedCount }, () => jobs[value.jobIndex]?.scenario.name ?? ""));
+    leftMs -= busyMs;
+  }
+  return names;
+}
+
+test("trials run before the scenarios if the machine file has no model or invariants", () => {
+  expect(orderOf(false, 3_600_000).slice(0, 3)).toEqual(["races", "partial-failures", "random"]);
+});
+
+test.each([
+  ["200 runs", 3_600_000, 200],
+  ["three quarters of a short budget", 1000, 75],
+])(
+  "with a model or invariants, races run first and partial failures wait for %s",
+  (_, budgetMs, runCount) => {
+    const names = orderOf(true, budgetMs);
+    expect(names[0]).toBe("races");
+    expect(names.indexOf("partial-failures")).toBeGreaterThanOrEqual(runCount);
+    // A batch is at most a quarter of the job's earlier runs.
+    expect(names.indexOf("partial-failures")).toBeLessThanOrEqual(1.25 * runCount);
+  },
+);
