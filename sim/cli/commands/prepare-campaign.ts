@@ -190,6 +190,9 @@ const nothingToRun = (registry: Registry, trialsOnly: FileJob | undefined): Usag
       : "there is no scenario to run: name one, or install cache-sim again if its folder scenarios/ is missing",
   );
 
+const NO_LEADER =
+  "no leader was recognized among the replicas, so leaders-terms and all simple cases were not run. Set `leader` in the machine file: to a log line or a fact, or to false if no replica leads";
+
 /** Decides which scenarios and trials a command line selects, and rejects the combinations that cannot run. */
 class JobSelection {
   /** Whether the command line names a system but no scenario or tag, so that the system's default scenarios run. */
@@ -250,6 +253,10 @@ class JobSelection {
     const { jobs, skipped, skippedCounts } = selectPolicyJobs(registry, possible, named);
     if (jobs.length === 0 && skipped.length > 0)
       throw new UsageError([...skipped, "every scenario was skipped: name one to run it anyway"]);
+    const hasLeader = loaded.some(({ scenario }) => scenario.tags.includes(SCENARIO_SETS.leaders));
+    const inferring = registry.systems.find((system: ProgramSystem) => system.infersLeader === true);
+    if (this.isBySystemAlone && !hasLeader && inferring !== undefined)
+      for (const lines of [skipped, skippedCounts]) lines.push(`${inferring.name}: ${NO_LEADER}`);
     printLines(stderr, this.flags.full === false ? skippedCounts : skipped);
     if (this.hasOutput("lcov") && !registry.systems.some(({ machines }) => machines !== undefined))
       throw new UsageError([
@@ -287,7 +294,8 @@ class JobSelection {
     const reportsCode = this.reportsCode && tested.machines !== undefined;
     // A run of programs is too slow for the whole list to go first, so only the likeliest cases do.
     const caseCount = tested.machines !== undefined && job.scenario.faults.some(asksForCases) ? 3 : undefined;
-    return { ...job, system: tested.name, weight, caseCount, ...(reportsCode && { reportsCode }) };
+    const fields = { system: tested.name, weight, caseCount, hasOwnChecks: tested.machines?.hasOwnChecks };
+    return { ...job, ...fields, ...(reportsCode && { reportsCode }) };
   }
 
   private hasOutput(wanted: ReportOutput["format"]): boolean {

@@ -29,6 +29,8 @@ export type BackendError = "cancel" | "deadlock";
 /** A message that a program is about to write to a connection. */
 export interface Outgoing {
   readonly receiver?: (() => string | null) | undefined;
+  /** Names the kind of a message between the replicas of a program. */
+  readonly kind?: () => string;
   /** Breaks the connection instead of sending the message. */
   lose(): void;
   holdUntil(untilUs: number): void;

@@ -20,6 +20,8 @@ export interface ProgramSystem extends System {
   readonly startupMs?: ((subject: string, isAborted?: () => boolean) => Promise<number>) | undefined;
   /** Whether the machine file names a leader's announcement, or the replicas follow one of them in the run of `startupMs`. */
   readonly hasLeader?: (subject: string) => Promise<boolean>;
+  /** Whether `hasLeader` depends on the traffic, because there are replicas and the machine file does not set `leader`. */
+  readonly infersLeader?: boolean;
   /** Measures the first start by simulation, for plans with the rule `after-first-start`. Null if it cannot be skipped. */
   firstStart?(subject: string, isAborted?: () => boolean, tracksCode?: boolean): Promise<FirstStart | null>;
   /** Why `firstStart` returned null, if that was an error. */

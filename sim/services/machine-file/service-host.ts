@@ -132,7 +132,7 @@ class HostedRun {
     this.checksCalls = needsContent || needsSteps(plan);
     const hasSteps = needsSteps(plan) || extras.tapsCalls === true || extras.tapsMessages === true;
     if (hasRule(plan, "program-leaders") || deployment.onLeader !== undefined)
-      this.leaders = (await import("./watch-leaders.ts")).watchLeaders(deployment, this.system);
+      this.leaders = (await import("./watch-leaders.ts")).watchLeaders(deployment, this.system, this.secrets);
     if (!needsContent && !hasSteps && this.leaders === undefined) return;
     const { kernel, world } = this.system;
     processes.callWatch = (await import("./call-watch.ts")).watchCalls(

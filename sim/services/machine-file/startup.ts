@@ -25,7 +25,7 @@ const STILL_STARTING = /\bECONNREFUSED\b|\b50[23]\b/;
 export function createStartupTimer(
   services: ServiceSystem,
   deployment: Deployment,
-): Required<Pick<ProgramSystem, "startupMs" | "hasLeader">> {
+): Required<Pick<ProgramSystem, "startupMs" | "hasLeader" | "infersLeader">> {
   const known = new Map<string, { readyMs: number; hasLeader: boolean }>();
   const infersLeader = services.leader === undefined && calledMachines(deployment).length > 1;
   async function measure(subject: string, isAborted?: () => boolean) {
@@ -53,6 +53,7 @@ export function createStartupTimer(
     return result;
   }
   return {
+    infersLeader,
     startupMs: async (subject, isAborted) => (await measure(subject, isAborted)).readyMs,
     hasLeader: async (subject) => (await measure(subject)).hasLeader,
   };

@@ -3,6 +3,8 @@ import { CLIENTS, REPLICA_MESSAGE } from "../../engine/contract/program-steps.ts
 import { SILENT_NODE } from "../../engine/contract/system-node.ts";
 import { withoutPool } from "../../engine/files/without-pool.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
+import { gistOf } from "../../engine/text/gist.ts";
+import type { Secrets } from "../../engine/text/secrets.ts";
 import type { JournalNote, MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Outgoing, StepListener } from "../../engine/world/moments.ts";
 import type { WatchedSystem } from "../effects/watch-effects.ts";
@@ -10,7 +12,20 @@ import { decodePacket } from "../nodejs/datagrams/packet.ts";
 import { calledMachines, type Deployment } from "./deployment.ts";
 import { LeaderInference } from "./infer-leader.ts";
 
-export function watchLeaders(deployment: Deployment, { kernel, world: { moments } }: WatchedSystem) {
+/** Binary messages have no words, so their size tells them apart. Larger ones are all of one kind, because their data varies. */
+const BINARY_BYTES_MAX = 64;
+
+function kindOf(bytes: Buffer): string {
+  const text = bytes.toString("latin1", 0, 1000);
+  if (/[^\s -\xff]/.test(text)) return `${Math.min(bytes.length, BINARY_BYTES_MAX)} bytes`;
+  return gistOf(text.slice(Math.max(0, text.indexOf("{"))));
+}
+
+export function watchLeaders(
+  deployment: Deployment,
+  { kernel, world: { moments } }: WatchedSystem,
+  secrets: Secrets,
+) {
   const replicas = calledMachines(deployment);
   const { fact, log } = deployment.leader || {};
   const inference = (fact ?? log) === undefined ? new LeaderInference(replicas) : undefined;
@@ -27,7 +42,8 @@ export function watchLeaders(deployment: Deployment, { kernel, world: { moments 
     if (from === to || !replicas.includes(from) || !replicas.includes(to)) return;
     inference?.noteWrite(from, to, kernel.nowUs, bytes.length);
     if (inference?.leader !== undefined && inference.leader !== elected.at(-1)) elect(inference.leader);
-    moments.note(from, "sends", REPLICA_MESSAGE, { ...message, receiver: () => to });
+    const kind = (): string => secrets.hide(kindOf(bytes));
+    moments.note(from, "sends", REPLICA_MESSAGE, { ...message, receiver: () => to, kind });
   }
 
   const stepped: StepListener = (machine, verb, name, message) => {

@@ -2,8 +2,12 @@ import { resolve } from "node:path";
 import { expect, test } from "vitest";
 import { usualSets } from "../../../sim/cli/commands/prepare-campaign.ts";
 import { untestedIn } from "../../../sim/engine/check/untested.ts";
+import { failover } from "../../../sim/engine/plan/draw/term-patterns.ts";
+import { planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
 import { isTerm } from "../../../sim/engine/world/faults/term.ts";
+import { cli } from "../../support/cli.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";
 
 const { fileOf } = createServiceFiles();
@@ -12,12 +16,12 @@ fileOf(
   "quiet.mjs",
   'import { fact } from "cache-sim/assert"; fact("elected"); console.log("I lead now"); setInterval(() => {}, 1e6);',
 );
-const systemWith = (name: string, machine: string, leader = "undefined"): string =>
+const systemWith = (name: string, machine: string, leader = "undefined", service = "store"): string =>
   fileOf(
     `${name}.sim.ts`,
     `import { defineSystem, program } from "cache-sim/node";
     export const system = defineSystem({
-      machines: { store: ${machine} },
+      machines: { ${service}: ${machine} },
       operations: { look: { run: () => null } },
       audit: "look",
       leader: ${leader},
@@ -47,5 +51,67 @@ test("the first simple cases find a lease that is measured with the wall clock",
     "./test/bench/programs/lease-raft.sim.mjs#wall-clock-lease",
     "leaders-cases",
   );
+  expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toContain("linearizable");
+});
+
+test.each([
+  ["http", "lease-raft", { REPORTS_ELECTIONS: 1 }],
+  ["pre-vote", "lease-raft", { REPORTS_ELECTIONS: 1, PRE_VOTE: 1 }],
+  ["json-lines", "raft", {}],
+  ["binary", "raft", { WIRE: "binary" }],
+])("with %s, the inferred leaders are those that report their election", async (name, program, env) => {
+  const file = JSON.stringify(resolve(`test/bench/programs/${program}.mjs`));
+  const machine = `program(${file}, { count: 3, env: ${JSON.stringify(env)} })`;
+  const policy = systemWith(name, machine, "undefined", program === "raft" ? "raft" : "store");
+  const { plan, options } = await drawn(policy, "leaders-terms");
+  // Each term ends before the new leader's first message arrives.
+  const faults = plan.faults
+    .filter(isTerm)
+    .slice(0, 3)
+    .map((term) => ({ ...failover(term), messages: 0 }));
+  const { record } = await run({ ...plan, faults }, options);
+  const inferred = record.plan.faults
+    .filter(isTerm)
+    .map(({ story = "" }) => /(\S+) became leader$/.exec(story)?.[1]);
+  expect(inferred).toEqual(
+    (record.facts ?? [])
+      .filter((fact) => fact.name === "elected")
+      .slice(1, 4)
+      .map((fact) => fact.machine),
+  );
+});
+
+test("if no leader is recognized, the default search says so, and a named search counts no case as run", async () => {
+  const system = ["--system", systemWith("none", 'program("./quiet.mjs", { count: 3 })'), "--seeds", "1"];
+  expect((await cli(["run", ...system])).stderr).toContain("no leader was recognized among the replicas");
+  const { stdout } = await cli(["run", "leaders-cases", ...system, "--full"]);
+  expect(stdout).toMatch(/Simple cases.*: 0 of \d+ ran/s);
+  expect(stdout).not.toContain("Not set up");
+});
+
+test("a case loses the first vote request, which is not sent before the fault, and no heartbeat", async () => {
+  const { plan, options } = await drawn("./test/bench/programs/raft.sim.mjs#correct", "leaders-cases");
+  const listed = { role: "leader", fault: "crash", moment: "idle", loses: true } as const;
+  const faults = plan.faults
+    .filter(isTerm)
+    .slice(0, 1)
+    .map((term) => ({ ...term, case: listed }));
+  const { record, violations } = await run({ ...plan, faults }, options);
+  const story = record.plan.faults.find(isTerm)?.story;
+  expect(story).toMatch(/"elect" from \S+ to \S+ was lost/);
+  expect(story).not.toContain('"append"');
+  expect(violations).toEqual([]);
+});
+
+test("a vote that arrives in the next election finds a candidate that counts it", async () => {
+  const policy = "./test/bench/programs/lease-raft.sim.mjs#stale-vote";
+  const { registry, options } = await drawn(policy, "leaders-terms");
+  const whole = loadedScenario("leaders-terms");
+  const faults = whole.faults.map((spec) => ({
+    ...spec,
+    sequences: ["late-vote"],
+    count: { min: 2, max: 2 },
+  }));
+  const plan = planOf(registry, { scenario: { ...whole, faults }, policy }, 1);
   expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toContain("linearizable");
 });

@@ -1,9 +1,11 @@
 /** Turns the fault of a simple case into ordinary faults, once the run knows which machine has which role. */
 import { pushTo } from "../../kernel/collections.ts";
+import { REPLICA_MESSAGE } from "../../contract/program-steps.ts";
 import type { Fault } from "../../world/faults/index.ts";
 import { isSequence, type SimpleCase } from "../../world/faults/simple-case.ts";
 import type { Outgoing } from "../../world/moments.ts";
 import type { Simulation } from "../simulation.ts";
+import type { TermStage } from "./stage.ts";
 
 /** The drift of a clock, unless the system declares its own limit. A lease that keeps a tenth of its time as a margin survives it. */
 const DRIFT_PPM = 50_000;
@@ -82,14 +84,22 @@ export function delaysOf({ plan }: Simulation, { moment }: SimpleCase, to: strin
 }
 
 /** Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of any other kind on each link. */
-export function loseUnusualMessages({ system, kernel, world, observed }: Simulation, term: Fault): void {
+export function loseUnusualMessages(
+  { system, kernel, world, observed }: Simulation,
+  term: Fault,
+  stage: TermStage,
+): void {
   const { frameListener } = world.moments;
   const nameOf = system.createMessageNamer?.();
   const [usualKinds, lost] = [new Set<string>(), new Set<string>()];
+  if (nameOf === undefined) return stage.listen("sends", [REPLICA_MESSAGE], offer);
   world.moments.frameListener = (from, frame, message) => {
     frameListener?.(from, frame, message);
+    offer(from, message, nameOf(from, message?.receiver?.() ?? null, frame));
+  };
+
+  function offer(from: string, message?: Outgoing, kind = message?.kind?.() ?? null): void {
     const to = message?.receiver?.() ?? null;
-    const kind = nameOf?.(from, to, frame) ?? null;
     const actual = observed.atLeader.get(term);
     if (kind === null || message === undefined || kernel.nowUs > (actual ?? term).endMs * 1000) return;
     if (actual === undefined) usualKinds.add(kind);
@@ -98,7 +108,7 @@ export function loseUnusualMessages({ system, kernel, world, observed }: Simulat
     observed.behaviour.happened(`case-lost/${kind}`);
     if (actual?.kind === "term") actual.story += `; "${kind}" from ${from} to ${to} was lost`;
     message.lose();
-  };
+  }
 }
 
 /** Collects the protocol messages that are sent to a machine from now on, by their senders. */

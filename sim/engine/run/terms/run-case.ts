@@ -17,6 +17,10 @@ import { TermStage, TURNAROUND_MS } from "./stage.ts";
 const FIRST_PROBE_MS = 5;
 
 export class CaseRun extends CaseSteps {
+  /** If no leader has been recognized among the replicas of a program, the roles are guesses, and the case counts as not run. */
+  private readonly hasRoles =
+    this.simulation.system.machines === undefined || this.simulation.observed.leadership !== "unseen";
+
   schedule(listed: SimpleCase, onEnd: () => void): void {
     const { simulation, term, stage } = this;
     const steps = this.steps(listed);
@@ -31,7 +35,7 @@ export class CaseRun extends CaseSteps {
       if (wait === undefined) end();
       else wait(() => stage.after(TURNAROUND_MS, resume));
     };
-    simulation.observed.behaviour.happened(`case-begun/${caseName(listed)}`);
+    if (this.hasRoles) simulation.observed.behaviour.happened(`case-begun/${caseName(listed)}`);
     stage.after(term.startMs - this.nowMs, resume);
     stage.after(term.endMs - this.nowMs, end);
   }
@@ -41,7 +45,7 @@ export class CaseRun extends CaseSteps {
     const { observed, nodes, system } = simulation;
     if (members.length < 2 || system.workload.audit === null || this.writeOf(term.id) === undefined) return;
     if (!(yield* this.warmUp(listed))) return;
-    if (listed.loses === true) loseUnusualMessages(simulation, term);
+    if (listed.loses === true) loseUnusualMessages(simulation, term, this.stage);
     yield this.atEach(members, "read");
     const first = this.findLeader() ?? members[0] ?? "";
     const isPlain = PLAIN_MOMENTS.includes(listed.moment);
@@ -49,7 +53,7 @@ export class CaseRun extends CaseSteps {
     const [follower = leader, other = follower] = this.allBut(leader);
     const [target, peer] = listed.role === "leader" ? [leader, follower] : [follower, leader];
     const isOnTime = !isPlain || (yield* this.reachMoment(listed, leader, target));
-    const canLose = listed.loses !== true || system.createMessageNamer !== undefined;
+    const canLose = listed.loses !== true || (system.createMessageNamer ?? system.machines) !== undefined;
     const latest = this.findLeader();
     const hasRole = latest === undefined ? listed.role !== "leader" : !isPlain || latest === leader;
     this.isSetUp = isOnTime && canLose && hasRole && nodes.has(target);
@@ -77,7 +81,7 @@ export class CaseRun extends CaseSteps {
       yield this.atEach(members, "read");
       yield this.atEach([outsider], "write");
     } finally {
-      if (this.isSetUp) observed.behaviour.happened(`case/${caseName(listed)}`);
+      if (this.isSetUp && this.hasRoles) observed.behaviour.happened(`case/${caseName(listed)}`);
       actual.endMs = this.nowMs;
       switchFault(simulation, actual, "stop");
     }
