@@ -19,7 +19,7 @@ cluster: { machines: 3, replication: 3, durability: journal, transport: connecti
 network:
   latency: { kind: lognormal, median: 2ms, p99: 20ms }
 
-workload: { clients: 4, operations: 10, keys: 2, begins: 500ms, bursts: 0%, gap: 200ms..600ms }
+workload: { clients: 4, operations: 14, keys: 2, begins: 500ms, bursts: 0%, gap: 150ms..450ms }
 
 faults:
   - {
