@@ -30,6 +30,7 @@ faults:
   node-loss: [{ kind: crash, count: 1, between: 4m..5m, lasts: 1m }]
 measures: [availability, time-to-recover, hit-ratio, origin-load, goodput]
 bounds: ["time-to-recover < 60s"]
+# The database is the scarce resource here, not the cache's CPU time.
 cost: origin-load
 seeds: 5
 confirmSeeds: 20
