@@ -14,5 +14,4 @@ settings:
 nodeFailures: { rate: 1/month, repair: 24h }
 measures: [read-p50, write-p50, write-p99, write-node-tolerance, messages, cpu-time]
 bounds: ["availability >= 99.9%", "lost-writes = 0"]
-cost: cpu-time
 seeds: 20
