@@ -130,7 +130,12 @@ export function tabulate(
       .filter(({ candidate }) => candidate.name === policy)
       .map((cell, place) => [cell, theirs[place] as StudyCell] as const)
       .filter((pair) => pair.every((cell) => estimateOf(cell, index).value !== null));
-    const isWithinError = pairs.every(([a, b]) => areWithinError(estimateOf(a, index), estimateOf(b, index)));
+    // Candidates are ranked by their cost over all conditions, so that is what must differ by more than the error.
+    const total = (cell: StudyCell, side: 0 | 1): Estimate => ({
+      ...estimateOf(cell, index),
+      value: sumOf(pairs, (pair) => estimateOf(pair[side], index).value ?? 0),
+    });
+    const isWithinError = pairs.every(([a, b]) => areWithinError(total(a, 0), total(b, 1)));
     return {
       ...sampler.meanDifference(
         measures[index] as Measure,

@@ -18,6 +18,8 @@ export function verdictOf(bound: Bound, estimate: Estimate): BoundOutcome {
 
 /** Whether a computer whose speed is within the calibration's error would get another verdict. */
 export function dependsOnSpeed(bound: Bound, estimate: Estimate): boolean {
+  // An event that must never happen has happened, even if it would not on another computer.
+  if (bound.limit === 0 && measuredVerdict(bound, estimate) === "missed") return false;
   const all = [estimate, ...(estimate.atOtherSpeeds ?? [])];
   return new Set(all.map((each) => measuredVerdict(bound, each))).size > 1;
 }

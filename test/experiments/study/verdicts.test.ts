@@ -9,6 +9,7 @@ import { type CellResult, type CellTask, NOTHING } from "../../../sim/experiment
 import { explore, type StudyReport } from "../../../sim/experiments/study/explore.ts";
 import { loadStudy } from "../../../sim/experiments/study/load-study.ts";
 import { confirmRate } from "../../../sim/experiments/study/safe-load.ts";
+import { verdictOf } from "../../../sim/experiments/study/verdict.ts";
 
 const NEVER: Figure = { kind: "value", value: null, isEndless: true };
 const CURVES = { hits: [], staleHits: [], called: [], answered: [], found: [], foundStale: [], faulty: [] };
@@ -174,4 +175,43 @@ describe("availability over a year", () => {
   ])("rejects the invalid policy comparison fields %j", async (fields, message) => {
     await expect(yearOf(fields)).rejects.toThrow(message);
   });
+});
+
+test.each([
+  // The means are 1.25 and 1.5, which is within the 33% error of the shipped calibration.
+  [1, [{ policy: "abd", seedsNeeded: null }]],
+  [0.1, []],
+])("CPU costs tie by their means, even if one condition has 1.5 against %d", async (calmMs, ties) => {
+  const fields = { faults: { none: [], crash: CRASH }, bounds: ["messages < 10"], confirmSeeds: 0 };
+  const { search } = await reportOn(fields, (_, { policy, scenario }) => ({
+    "cpu-time": ratio(policy === "quorum" && scenario.faults.length === 0 ? calmMs : 1.5, 1),
+    "cpu-utilisation": value(0.1),
+  }));
+  expect(search).toMatchObject({ cost: "cpu-time", cheapest: "quorum", ties });
+});
+
+test.each([
+  [5, 0, "missed"],
+  [0, 5, "undecided"],
+  [0, 0, "met"],
+])(
+  "near saturation, %d broken keys, and %d on another computer, make a bound of 0 %s",
+  (own, other, expected) => {
+    const bound = {
+      text: "broken-keys = 0",
+      measure: "broken-keys",
+      operator: "=",
+      limit: 0,
+      within: null,
+    } as const;
+    const at = (count: number) => ({ value: count, low: 0, high: 20 });
+    expect(verdictOf(bound, { ...at(own), atOtherSpeeds: [at(other), at(own)] })).toBe(expected);
+  },
+);
+
+test("a bound on tolerated failures is met without a share of runs, because it is not measured", async () => {
+  const report = await reportOn({ bounds: ["write-node-tolerance >= 1"] }, () => ({
+    "write-node-tolerance": value(1),
+  }));
+  expect(textOf(report)).toContain('"write-node-tolerance >= 1" is met: 1 (faults: crash).\n');
 });

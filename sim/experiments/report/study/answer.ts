@@ -174,7 +174,8 @@ function freshText(report: StudyReport, { firstSeed, lastSeed, bounds, eliminate
 
 function metText(report: StudyReport, { bound, measure, condition, estimate }: JudgedBound): string {
   const where = whereText(report, condition);
-  if (estimate.perRun === undefined) return `"${bound}" is met: ${withInterval(measure, estimate)}${where}.`;
+  if (estimate.perRun === undefined || measure.endsWith("-tolerance"))
+    return `"${bound}" is met: ${withInterval(measure, estimate)}${where}.`;
   const { runCount, worst } = estimate.perRun;
   return `"${bound}" is met: at worst ${measured(measure, worst.value)}${where}. It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
 }

@@ -104,9 +104,8 @@ function toleranceText(rows: StudyReport["rows"], policy: string): string {
     const [nodes = 0, zones = 0] = (["Nodes", "Zones"] as const).map((unit) =>
       Math.min(...all.map((each) => each[`${kind}${unit}`])),
     );
-    return (
-      counted(nodes, "node") + (zones > 0 ? ` or ${counted(zones, "zone")}` : hasZones ? " but 0 zones" : "")
-    );
+    if (zones > 0) return `${counted(nodes, "node")} or ${counted(zones, "zone")}`;
+    return counted(nodes, "node") + (hasZones && nodes > 0 ? " but 0 zones" : "");
   });
   return all.length === 0 ? "" : reads === writes ? `${reads}` : `reads ${reads}, writes ${writes}`;
 }
