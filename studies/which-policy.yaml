@@ -4,9 +4,15 @@ story: >
   Which policy suits which load, read share, contention and distance, and how long does a failed machine stop writes?
   Three machines with one core each hold every key, and have the same number of clients.
 policies: [abd, quorum, paxos, multi-paxos, multi-paxos(reads=lease), chain, chain(craq=1)]
-cost: messages
 seeds: 3
 measures: [availability, hit-ratio]
+bounds:
+  # Every key is linearizable.
+  - broken-keys = 0
+  # Writes go on while any one machine is down.
+  - write-node-tolerance >= 1
+  # A failover takes less than the clients' deadline.
+  - failover-gap < 1s in failover
 scenario:
   cluster: { machines: 3 }
   network: { latency: { kind: lognormal, median: 100us, p99: 200us } }
