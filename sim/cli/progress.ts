@@ -37,7 +37,7 @@ export function progressText(progress: CampaignProgress, budgetLeftMs?: number):
       : count(seedsDone);
   return (
     `${done} runs, ${rate(perSecond)}/s${left}, ` +
-    `${count(violatingSeeds)} with violations; ${visible(`${job.scenario.name} ${subjectName(job.policy)}`)}`
+    `${count(violatingSeeds)} with violations; now ${visible(`${job.scenario.name} under ${subjectName(job.policy)}`)}`
   );
 }
 

@@ -82,7 +82,7 @@ describe("progress", () => {
 
   test("of a campaign shows its run rate and the time left", () => {
     expect(progressText(at(10_000))).toBe(
-      "500 of 2,800 runs, 50/s, 46.0 s left, 12 with violations; partition-heal naive",
+      "500 of 2,800 runs, 50/s, 46.0 s left, 12 with violations; now partition-heal under naive",
     );
   });
 });

@@ -1,35 +1,41 @@
 /** Decides what `cache-sim run` tests if the command line selects nothing, and says so before the first run. */
+import { normalize } from "node:path";
 import { count, counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { countSeeds } from "../../engine/registry/job.ts";
+import { type CliContext, printLines } from "../context.ts";
 import { ownScenarios } from "../own-scenarios.ts";
 import type { RunFlags } from "../routes/run.ts";
-import { filesIn, ownScenarioFiles } from "../scenario-files.ts";
+import { filesIn } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
 import type { FileJob } from "./campaign-jobs.ts";
+import { prepareCampaign, type PreparedCampaign, type UsualJobs } from "./prepare-campaign.ts";
 
 /** The mean CPU time of a run of the built-in scenarios, on a 2 GHz core. */
 const RUN_MS = 200;
 
-const selects = ({ system, tag = [] }: RunFlags): boolean => system !== undefined || tag.length > 0;
-
-/**
- * Returns the scenario files to run, if the current folder has some beside those of `scenarios/`. With `--policy` it returns
- * none, because the built-in scenarios test a policy more thoroughly.
- *
- * @param remarks receives a line for each file that is left out
- */
-export function nearbyScenarios(flags: RunFlags, cwd: string, remarks: string[]): string[] {
-  if (selects(flags) || (flags.policy ?? []).length > 0) return [];
-  const nearby = ownScenarios(filesIn(".", cwd), cwd, remarks).filter(({ isUsual }) => !isUsual);
-  const usual = ownScenarioFiles(cwd);
-  if (nearby.length + usual.length === 0 && remarks.length > 0) throw new UsageError(remarks);
-  return nearby.length === 0 ? [] : [...usual, ...nearby.map(({ file }) => file)];
+/** Adds the scenario files of the current folder to those of `scenarios/`, unless a flag selects what to test. */
+export async function prepareBareRun(
+  context: CliContext,
+  flags: RunFlags,
+  usual: UsualJobs,
+): Promise<PreparedCampaign> {
+  if (flags.system !== undefined || (flags.tag ?? []).length > 0)
+    return prepareCampaign(context, flags, [], usual);
+  const cwd = context.process.cwd();
+  const remarks: string[] = [];
+  // One scenario beside a policy file must not replace the built-in ones, which test a policy far more thoroughly.
+  const found = (flags.policy ?? []).length > 0 ? [] : ownScenarios(filesIn(".", cwd), cwd, remarks);
+  if (found.length === 0 && remarks.length > 0) throw new UsageError(remarks);
+  const files = found.every(({ isUsual }) => isUsual) ? [] : found.map(({ file }) => normalize(file));
+  const prepared = await prepareCampaign(context, flags, files, usual);
+  const lines = bareRunLines(prepared.jobs, flags, usual.workers?.workerCount ?? 1);
+  printLines(context.process.stderr, [...remarks, ...lines]);
+  return prepared;
 }
 
 /** Says which scenarios will run. For the built-in ones, it also says how long they take and how to run less. */
 export function bareRunLines(jobs: readonly FileJob[], flags: RunFlags, workerCount: number): string[] {
-  if (selects(flags)) return [];
   const files = [...new Set(jobs.map(({ file }) => file))];
   if (!jobs.every(({ scenario }) => scenario.isShipped === true)) {
     const which =

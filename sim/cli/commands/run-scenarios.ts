@@ -27,7 +27,6 @@ import { scenarioWordOf } from "../scenario-files.ts";
 import { UsageError } from "../usage-error.ts";
 import { heldNoteLines } from "../notes.ts";
 import { createAnnouncer } from "./announce-failures.ts";
-import { bareRunLines, nearbyScenarios } from "./bare-run.ts";
 import { documentIn } from "./document-file.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign, type PreparedCampaign, requireFolder, type UsualJobs } from "./prepare-campaign.ts";
@@ -163,14 +162,8 @@ async function prepare(
   usual: UsualJobs,
 ): Promise<PreparedCampaign> {
   if (words.length > 0) return prepareCampaign(context, flags, words, usual);
-  const remarks: string[] = [];
-  const nearby = nearbyScenarios(flags, context.process.cwd(), remarks);
-  const prepared = await prepareCampaign(context, flags, nearby, usual);
-  printLines(context.process.stderr, [
-    ...remarks,
-    ...bareRunLines(prepared.jobs, flags, usual.workers?.workerCount ?? 1),
-  ]);
-  return prepared;
+  // Telling scenarios from studies needs code that other runs should not have to load.
+  return (await import("./bare-run.ts")).prepareBareRun(context, flags, usual);
 }
 
 function scenarioNaming({ jobs, outline = jobs }: PreparedCampaign, { full, shard }: RunFlags, cwd: string) {

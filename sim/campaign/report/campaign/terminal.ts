@@ -91,7 +91,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
   const sections = [
     expectedSection(findings, commandOf, page),
     cuttable(example === undefined ? [] : exampleLines(example, page), 0, 4),
-    hasFigures ? tableSection(document, findings, page) : section([]),
+    ...(hasFigures ? tableSections(document, findings, page) : []),
     section(
       [],
       hasFigures ? evidence.map((text) => lines(text).map(style.faint)) : [],
@@ -201,11 +201,11 @@ const isOfServices = (rows: readonly CampaignRow[]): boolean =>
   rows.every(({ system }) => system !== undefined) &&
   rows.some(({ tally }) => (tally.tested ?? trialCountsOf(tally)) !== undefined);
 
-function tableSection(
+function tableSections(
   { rows, campaign, timings }: CampaignDocument,
   findings: readonly Finding[],
   page: Page,
-): Section {
+): Section[] {
   const scenarioCount = new Set(rows.map(({ scenario }) => scenario)).size;
   const isSummed =
     page.isBrief === true && (scenarioCount > SCENARIOS_MAX || (scenarioCount > 1 && rows.length > ROWS_MAX));
@@ -228,12 +228,12 @@ function tableSection(
     );
     return table.row(row, { busyMs }, own);
   });
-  return section(
-    ["", ...table.header()],
-    [...items, ...(isSummed ? [[page.style.faint(more)]] : [])],
-    6,
-    "rows",
-  );
+  // A row that tested nothing qualifies the verdict, so its count stays even if the row is cut.
+  const hasNote = isSummed || (page.isBrief === true && untested > 0 && rows.length > 1);
+  return [
+    section(["", ...table.header()], items, 6, "rows"),
+    section(hasNote ? [page.style.faint(more)] : []),
+  ];
 }
 
 interface TimedRow {

@@ -83,7 +83,7 @@ export function renderReruns(
 }
 
 export function explainProgressText(runsDone: number): string {
-  return `explaining: ${counted(runsDone, "run")} with choices redrawn or a part left out`;
+  return `explaining: ${counted(runsDone, "run")} so far, to find out what the failure depends on`;
 }
 
 function storyLines(

@@ -36,8 +36,8 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
     ...changed.map(({ name, result: { appliedCount, notApplied } }) =>
       style.notable(
         visible(
-          `${name}: ${count(appliedCount)} of ${counted(appliedCount + notApplied.length, "choice")} applied, ` +
-            "since the code has changed; replay it to see which",
+          `${name}: ${count(appliedCount)} of ${counted(appliedCount + notApplied.length, "saved random choice")} still ` +
+            "apply, because the code has changed. Replay the plan to see which",
         ),
       ),
     ),

@@ -135,3 +135,15 @@ test("a terminal report names an invariant that a policy file violates but does 
   );
   expect(report([row("naive", [lost])])).not.toContain("promises");
 });
+
+test("a terminal report counts a row that tested nothing even if it has to cut that row", () => {
+  const skipped = { name: "skipped", seedCount: 20, seed: 1, example: "All were skipped" };
+  const idle = row("abd", []);
+  const rows = Array.from({ length: 40 }, (_, at) => row(`policy-${at}`, []));
+  const text = report([
+    ...rows,
+    row("abd", [], "stormy"),
+    { ...idle, tally: { ...idle.tally, untested: [skipped] } },
+  ]);
+  expect(text).toMatch(/more rows with --full\)\n--full has all 42 rows, of which 1 tested nothing/);
+});
