@@ -12,7 +12,7 @@ test("a bare run of the built-in scenarios says how many runs it makes, and how 
   }));
   expect(bareRunLines(jobs as FileJob[], flags, 2)).toEqual([
     expect.stringMatching(
-      /^Running the 150 built-in scenarios: 12,000 runs, in about \d+ minutes on 2 cores/,
+      /^Running the 150 built-in scenarios: 12,000 runs, in roughly \d+ minutes on 2 cores/,
     ),
     expect.stringContaining("--tag core"),
   ]);

@@ -11,8 +11,8 @@ import { UsageError } from "../usage-error.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { prepareCampaign, type PreparedCampaign, type UsualJobs } from "./prepare-campaign.ts";
 
-/** The mean CPU time of a run of the built-in scenarios, on a 2 GHz core. */
-const RUN_MS = 200;
+/** The mean CPU time of a run of the built-in scenarios under `paxos`, on a 2 GHz core. */
+const RUN_MS = 400;
 
 /** Adds the scenario files of the current folder to those of `scenarios/`, unless a flag selects what to test. */
 export async function prepareBareRun(
@@ -46,7 +46,7 @@ export function bareRunLines(jobs: readonly FileJob[], flags: RunFlags, workerCo
   const runCount = Math.round((jobs.length * countSeeds(flags.seeds)) / (flags.shard?.count ?? 1));
   const minutes = Math.ceil((runCount * RUN_MS) / Math.max(1, workerCount) / 60_000);
   return [
-    `Running the ${files.length} built-in scenarios: ${count(runCount)} runs, in about ${counted(minutes, "minute")} on ${counted(workerCount, "core")}.`,
+    `Running the ${files.length} built-in scenarios: ${count(runCount)} runs, in roughly ${counted(minutes, "minute")} on ${counted(workerCount, "core")}.`,
     "To run less, name a scenario, or add --tag core --seeds 1..3, or --time-budget 1m.",
   ];
 }

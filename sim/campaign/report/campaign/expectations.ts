@@ -81,5 +81,11 @@ export function renderExpectations(rows: readonly CampaignRow[], isWhole: boolea
     expectation.measured,
     expectation.worst,
   ]);
-  return ["", "What the scenarios expect:", ...indented(titledLines(titles, lines, page), INDENT)];
+  const tableOf = (columnCount: number): string[] => {
+    const cut = <Cell>(cells: readonly Cell[]): Cell[] => cells.slice(0, columnCount);
+    return indented(titledLines(cut(titles), lines.map(cut), page), INDENT);
+  };
+  const whole = tableOf(titles.length);
+  const isTooWide = page.isBrief === true && whole.some(({ length }) => length > page.width);
+  return ["", "What the scenarios expect:", ...(isTooWide ? tableOf(titles.length - 1) : whole)];
 }
