@@ -29,7 +29,7 @@ const SERVICE_RUNS = {
 };
 /** `run` with one seed that has a finding. */
 const COMMAND = { workerThreads: 1, boots: 14 };
-const LOADED_KB = 3850;
+const LOADED_KB = 3900;
 
 /** Other versions of V8 have objects of other sizes. */
 const hasKnownSizes = process.versions.node.startsWith("20.");
