@@ -1,4 +1,5 @@
 import { regular } from "../../../sim/engine/check/invariants/regular.ts";
+import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { Invariant } from "../../../sim/engine/contract/invariant.ts";
 
 /**
@@ -14,10 +15,20 @@ export function createBoundedStaleness(staleMsMax: number): Invariant {
     dependsOnClocks: true,
     summary: `No get returns a value that was replaced more than ${staleMsMax} ms before it began.`,
     check(run) {
-      const history = run.history.map((operation) =>
-        operation.kind === "get" ? { ...operation, callUs: operation.callUs - staleUs } : operation,
-      );
+      const history = run.history
+        .map(asGetIfNear)
+        .map((operation) =>
+          operation.kind === "get" ? { ...operation, callUs: operation.callUs - staleUs } : operation,
+        );
       return regular.check({ ...run, history }).map((violation) => ({ ...violation, invariant: name }));
     },
   };
+}
+
+/** The invariant `near-copies` checks these reads only against the usual bound, which is longer. */
+function asGetIfNear(operation: Operation): Operation {
+  const { f, result, output = null } = operation;
+  return f === "near" && result === "ok"
+    ? { ...operation, kind: "get", value: output as string | null }
+    : operation;
 }

@@ -84,6 +84,7 @@ export type ShippedScenarioName =
   | "isolated-writer"
   | "large-store"
   | "last-one-left"
+  | "late-leases"
   | "late-requests"
   | "late-responses"
   | "late-writes-when-full"

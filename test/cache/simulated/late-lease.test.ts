@@ -1,8 +1,11 @@
 import { expect, test } from "vitest";
 import { leaseFromItsArrival } from "../../../scenarios/bugs/lease-from-its-arrival.ts";
 import { nearStaleness } from "../../../scenarios/bugs/near.ts";
+import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
+import { run } from "../../../sim/engine/run/run.ts";
 import { replay } from "../../../sim/engine/trace/replay.ts";
 import { cachePlan, endings } from "../../support/cache-plan.ts";
+import { loadedScenario } from "../../support/scenario-files.ts";
 
 /**
  * n1 owns the key, and grants n2 a lease of 100 ms on its near copy. The grant takes 40 ms. Meanwhile the key is overwritten, and
@@ -35,3 +38,19 @@ test.each([
   expect(endings(outcome)["late"]).toBe(value);
   expect(outcome.violations.map(({ invariant }) => invariant)).toEqual(broken);
 });
+
+test.each([
+  ["the arrival of its grant", true, leaseFromItsArrival.planted],
+  ["its request", false, leaseFromItsArrival.sound],
+])(
+  "if a lease counts from %s, a stale read in three runs of late-leases is %s",
+  async (_, isStale, system) => {
+    const violations = [];
+    for (const seed of [1, 2, 3]) {
+      const options = { seed, system, policy: "abd", invariants: [nearStaleness.name] };
+      const plan = preparePlan(loadedScenario("late-leases"), options);
+      violations.push(...(await run(plan, { system, invariants: [nearStaleness] })).violations);
+    }
+    expect(violations.length > 0).toBe(isStale);
+  },
+);
