@@ -6,7 +6,7 @@ import { type CampaignDocument, documentFindings } from "./document/document.ts"
 import type { IsExpected } from "../../engine/registry/expected-violations.ts";
 import { type Finding, rowFindings } from "./findings.ts";
 import { type CampaignReport, rowOf } from "./ledger.ts";
-import { casesFirst, createSchedule } from "./schedule.ts";
+import { casesFirst, createSchedule, type TakeSeeds } from "./schedule.ts";
 
 export interface HuntOptions {
   readonly jobs: readonly Job[];
@@ -37,18 +37,22 @@ export function createHunt({ jobs, isStrict, isExpected, shard, firstSeed = 1, e
     rows: earlier?.rows ?? [],
     timings: { workers: 0, elapsedMs, rows: busyMs.map((ms) => ({ busyMs: ms })) },
   };
-  const claims = jobs.map((job) => {
+  const listed = new Map<number, Iterator<SeedRange, undefined>>();
+  const claims = jobs.map((job, jobIndex) => {
     const { scenario, policy, system, firstTurn, weight = scenario.weight } = job;
     const row = soFar.rows.find((each) => each.scenario === scenario.name && each.policy === policy);
+    const { caseCount = 0 } = job;
+    if ((row?.tally.seedCount ?? 0) < caseCount) listed.set(jobIndex, reserving(seeds, caseCount));
     return {
       weight,
       firstTurn: row === undefined ? firstTurn : undefined,
-      goesFirst: row === undefined ? casesFirst(job) : undefined,
+      goesFirst: listed.has(jobIndex) ? casesFirst(job) : undefined,
       needsPolicy: isOfPolicyFile({ policy, system }),
       behaviour: row?.tally.behaviour,
     };
   });
-  const schedule = createSchedule(claims, (count) => seeds.take(count), true);
+  const take: TakeSeeds = (count, jobIndex) => listed.get(jobIndex)?.next().value ?? seeds.take(count);
+  const schedule = createSchedule(claims, take, true);
   const failures = new Set(earlier === null ? [] : documentFindings(earlier).flatMap(failureName));
 
   return {
@@ -103,7 +107,7 @@ function failureName({ policy, kind, name, isExpected }: Finding): string[] {
 }
 
 /**
- * Allocates the seeds of an open-ended search. Every batch takes the next seeds whatever its job, so a larger seed always ran
+ * Allocates the seeds of an open-ended search. Every batch takes the next seeds whatever its job, so a larger seed was taken
  * later. Shards take alternating blocks, so their seeds never overlap and stay roughly in time order.
  */
 interface HuntSeeds {
@@ -111,6 +115,14 @@ interface HuntSeeds {
   take(count: number): SeedRange;
   /** The last seed that was taken. */
   readonly last: number;
+}
+
+/**
+ * Sets aside consecutive seeds when the first is needed, and hands them out one by one. The seed selects the simple case,
+ * so a job that took turns with the others would skip some cases and repeat the rest.
+ */
+function* reserving(seeds: HuntSeeds, count: number): Generator<SeedRange, undefined> {
+  yield* Array.from({ length: count }, () => seeds.take(1));
 }
 
 const BLOCK = 100;
