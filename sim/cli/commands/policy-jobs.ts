@@ -1,4 +1,4 @@
-/** Selects and weights the scenarios of a user's policy. */
+/** Selects and weights the scenarios of a user's policy, and decides which lists of simple cases run whole. */
 import { counted } from "../../campaign/report/text/units.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -6,9 +6,12 @@ import { isOfPolicyFile, skipReason, weightForPolicy } from "../../engine/regist
 import { findSubject, type Registry } from "../../engine/registry/registry.ts";
 import type { FileJob } from "./campaign-jobs.ts";
 import { listCases } from "../../engine/plan/draw/simple-cases.ts";
+import type { Scenario } from "../../engine/plan/scenario/scenario.ts";
+import { asksForCases } from "../../engine/world/faults/term.ts";
 
 /**
- * @param named the scenarios and files that the user has named, which are never skipped
+ * @param named the scenarios and files that the user has named, which are never skipped. Their simple cases all run, as do
+ * those of a user's policy
  * @returns the jobs to run, a line for each policy and reason that lists the skipped scenarios, and a line for each policy that counts them
  */
 export function selectPolicyJobs(
@@ -18,14 +21,16 @@ export function selectPolicyJobs(
 ): { jobs: FileJob[]; skipped: string[]; skippedCounts: string[] } {
   const left: { policy: string; reason: string; name: string }[] = [];
   const jobs = all.flatMap((job) => {
-    if (!isOfPolicyFile(job)) return job;
     const { scenario, policy, file } = job;
     const isNamed = named.includes(scenario.name) || named.includes(file);
     const { system = {}, guarantees = {} } = findSubject(systems, policy) ?? {};
+    const listedJob = {
+      ...job,
+      caseCount: seedsForCases(scenario, listCases(scenario, system, policy).length),
+    };
+    if (!isOfPolicyFile(job)) return isNamed ? listedJob : job;
     const reason = isNamed ? null : skipReason(scenario, guarantees);
-    const caseCount = listCases(scenario, system, policy).length;
-    if (reason === null)
-      return { ...job, weight: weightForPolicy(scenario), ...(caseCount > 0 && { caseCount }) };
+    if (reason === null) return { ...listedJob, weight: weightForPolicy(scenario) };
     left.push({ policy, reason, name: scenario.name });
     return [];
   });
@@ -45,4 +50,11 @@ export function selectPolicyJobs(
     skipped,
     skippedCounts,
   };
+}
+
+/** How many seeds it takes to run all cases, given that one run may have several. Undefined if there are no cases. */
+function seedsForCases({ faults }: Scenario, caseCount: number): number | undefined {
+  return caseCount === 0
+    ? undefined
+    : Math.ceil(caseCount / Math.max(1, faults.find(asksForCases)?.count.min ?? 1));
 }

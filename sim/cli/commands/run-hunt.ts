@@ -95,7 +95,7 @@ export async function runHunt(
     const isWritten = await writeOutputs(context, [...files.outputs, ...(flags.output ?? [])], report);
     const page = pageFor(stdout, context.process.env);
     const details = await detailsOf(document);
-    const summary = campaignSummary(hunt.report(), { ...comparison, keptPlans: [] }, page, details);
+    const summary = campaignSummary(document, { ...comparison, keptPlans: [] }, page, details);
     printLines(stdout, [
       ...screenLines([warningSection(document, page)], Infinity, page),
       "",

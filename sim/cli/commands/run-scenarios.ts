@@ -124,7 +124,7 @@ export async function runScenarios(
     ...saved,
     ...(hasIndex ? [visible(`The report of the campaign: ${index.file}`)] : []),
     ...oneSeed.map((line) => page.style.notable(line)),
-    campaignSummary(ran.report, { ...comparison, keptPlans: document.keptPlans }, page, details),
+    campaignSummary(document, { ...comparison, keptPlans: document.keptPlans }, page, details),
     ...(flags.full || ran.exitCode !== null ? [] : nextStepLines(shown, flags, process.argv, page)),
   ]);
   const isWritten = await writeOutputs(context, flags.output ?? [], report);

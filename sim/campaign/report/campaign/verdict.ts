@@ -1,10 +1,12 @@
 import { listed } from "../../../engine/check/wording.ts";
+import { sumOf } from "../../../engine/kernel/collections.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
-import type { CampaignDocument } from "../../search/document/document.ts";
+import type { CampaignDocument, DocumentRow } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
 import { hasResult, runCountOf, trialCountsOf, unracedIn } from "../../trials/trial-tally.ts";
 import { counted, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
+import { listedCases } from "./simple-cases.ts";
 
 const DATA_NAMES_MAX = 4;
 const STOPPED = {
@@ -30,7 +32,13 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
   }
   const [data, routes] = [namesOf("uncaptured"), namesOf("untestedLimits")];
   const unraced = new Set(rows.flatMap(({ tally }) => unracedIn(tally.races).map(({ request }) => request)));
+  const lists = listedCases(rows.filter((row): row is DocumentRow => "reachable" in row));
+  const [ranCount, caseCount] = [
+    sumOf(lists, (list) => list.ranCount),
+    sumOf(lists, (list) => list.caseCount),
+  ];
   const limits = [
+    ...(ranCount === caseCount ? [] : [`only ${ranCount} of ${counted(caseCount, "simple case")} ran`]),
     ...(unraced.size === 0
       ? []
       : [`${counted(unraced.size, "route")} could not be raced against every rival`]),
