@@ -8,6 +8,7 @@
 import { countSeeds, type Job, type SeedRange } from "../../engine/registry/job.ts";
 import { expectationsFor } from "../../engine/check/measures/expectations.ts";
 import { isOfPolicyFile } from "../../engine/registry/policy-scenarios.ts";
+import { SINGLE_FAULT_COUNT } from "../../engine/world/faults/simple-case.ts";
 import { RACES } from "../trials/trials.ts";
 import { type Batch, pairsInBatch } from "./batches.ts";
 import { type BehaviourTally, mergeBehaviours, noBehaviour } from "./behaviour-tally.ts";
@@ -34,8 +35,8 @@ export interface JobDemand {
    * still tests the rest of the system.
    */
   readonly needsPolicy?: boolean | undefined;
-  /** Whether the job should run before all others, given its seeds so far, the time per seed, and all jobs' time. Default: never. */
-  readonly goesFirst?: ((takenCount: number, msPerSeed: number, totalMs: number) => boolean) | undefined;
+  /** Whether the job should run before all others, given its seeds so far, its time per seed, and its share of the time. Default: never. */
+  readonly goesFirst?: ((takenCount: number, msPerSeed: number, timeShare: number) => boolean) | undefined;
   /** Whether the job must wait for the others, given how many seeds all jobs have had so far. Default: never. */
   readonly waits?: ((seedCount: number) => boolean) | undefined;
 }
@@ -82,6 +83,8 @@ const BATCH_MS = 2000;
 const BATCH_SHARE = 0.25;
 const BATCH_SEEDS_MAX = 100;
 const MS_PER_SEED_FIRST = 100;
+/** The share of the time for a list of simple cases. It lets a policy's list end within a minute on one core. */
+const CASES_SHARE = 0.2;
 /** Multiples of the golden ratio spread evenly modulo 1. They are the jobs' start offsets, so that early runs cover all scenarios. */
 const GOLDEN_RATIO = 1.618_034;
 /** How long a job must run before its rate of new transitions affects its weight. Every job finds many new transitions at first. */
@@ -208,16 +211,21 @@ export function createSchedule(claims: readonly JobDemand[], take: TakeSeeds, is
   };
 }
 
-/** Lets a job run the likeliest 35 of its simple cases first, and the rest in a quarter of the time. Afterwards its weight applies. */
+/** Runs each kind of fault once before the random search, and the other simple cases beside it. Afterwards the job's weight applies. */
 export function casesFirst({ caseCount }: Job): JobDemand["goesFirst"] {
   if (caseCount === undefined) return undefined;
-  return (count, msPerSeed, totalMs) => count < caseCount && (count < 35 || count * msPerSeed < totalMs / 4);
+  return (count, _, timeShare) =>
+    count < caseCount && (count < SINGLE_FAULT_COUNT || timeShare < CASES_SHARE);
 }
 
 /** Whether a job must run before all others. A job with `goesFirst` always gets one early batch, to measure its time per seed. */
-function isUrgent({ goesFirst, takenCount, msPerSeed }: JobShare, totalMs: number): boolean {
+function isUrgent(
+  { goesFirst, takenCount, openCount, spentMs, msPerSeed }: JobShare,
+  totalMs: number,
+): boolean {
   if (goesFirst === undefined) return false;
-  return msPerSeed === null ? takenCount === 0 : goesFirst(takenCount, msPerSeed, totalMs);
+  if (msPerSeed === null) return takenCount === 0;
+  return goesFirst(takenCount, msPerSeed, (spentMs + openCount * msPerSeed) / totalMs);
 }
 
 function sizeOf({ spentMs, msPerSeed }: JobShare): number {

@@ -1,14 +1,16 @@
 import { expect, test } from "vitest";
 import { cacheSystem } from "../../../sim/cache/cache.ts";
 import { caseTexts, listedCases } from "../../../sim/campaign/report/campaign/simple-cases.ts";
+import { hiddenKindsText } from "../../../sim/campaign/report/campaign/verdict.ts";
 import type { Batch } from "../../../sim/campaign/search/batches.ts";
 import type { DocumentRow } from "../../../sim/campaign/search/document/document.ts";
 import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
+import { selectPolicyJobs } from "../../../sim/cli/commands/policy-jobs.ts";
 import type { SubjectGuarantees } from "../../../sim/engine/contract/system.ts";
 import { listCases } from "../../../sim/engine/plan/draw/simple-cases.ts";
 import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
-import { caseName } from "../../../sim/engine/world/faults/simple-case.ts";
+import { caseName, isSequence, PLAIN_MOMENTS } from "../../../sim/engine/world/faults/simple-case.ts";
 import { isTerm } from "../../../sim/engine/world/faults/term.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 
@@ -36,6 +38,26 @@ test("no systematic single-fault cases are listed for a scenario that does not a
   expect(listCases(loadedScenario("protocol-terms"), cacheSystem, "abd")).toEqual([]);
 });
 
+test("the list has each fault once before any variant of it, and begins with the 11 single faults", () => {
+  const cases = listCases(scenario, cacheSystem, "abd");
+  const kinds = cases.map(({ fault, moment }) => (PLAIN_MOMENTS.includes(moment) ? fault : moment));
+  const distinct = [...new Set(kinds)];
+  expect(kinds.slice(0, distinct.length)).toEqual(distinct);
+  expect(cases.findIndex(({ fault, moment }) => isSequence(fault) || !PLAIN_MOMENTS.includes(moment))).toBe(
+    11,
+  );
+});
+
+test.each([
+  ["protocol-cases", ["protocol-cases"], 137],
+  ["leaders-cases", ["leaders-cases"], Math.ceil(137 / 4)],
+  ["protocol-cases", [], undefined],
+])("under a built-in policy, %s with the names %j needs %s seeds for its list", (name, named, count) => {
+  const job = { scenario: loadedScenario(name), policy: "abd", file: `${name}.yaml` };
+  const { jobs } = selectPolicyJobs({ systems: [cacheSystem], invariants: [] }, [job], named);
+  expect(jobs.map(({ caseCount }) => caseCount)).toEqual([count]);
+});
+
 test("seed N runs the N-th systematic fault case, wrapping around after the last", () => {
   const cases = listCases(scenario, cacheSystem, "abd");
   const drawn = (seed: number) =>
@@ -60,7 +82,7 @@ test("under a time budget, a short list of cases runs before a scenario with a f
   expect(order).toEqual([1, 1, 1, 1, 1, 0]);
 });
 
-test("under a time budget, the cases after the first 35 get a quarter of the time until all have run", () => {
+test("under a time budget, one case for each of the 11 faults runs first, and the rest get a fifth of the time", () => {
   const jobs = [
     { scenario, policy: "abd", weight: 1e6 },
     { scenario, policy: "abd", weight: 1, caseCount: 100 },
@@ -74,9 +96,11 @@ test("under a time budget, the cases after the first 35 get a quarter of the tim
     order.push(...Array<number>(seedCount).fill(jobIndex));
   }
   const casesAmongFirst = (count: number) => order.slice(0, count).filter((index) => index === 1).length;
-  expect(casesAmongFirst(35)).toBe(35);
-  expect(casesAmongFirst(130)).toBeLessThan(50);
-  expect(casesAmongFirst(450)).toBeGreaterThanOrEqual(100);
+  expect(casesAmongFirst(11)).toBe(11);
+  expect(casesAmongFirst(50)).toBeLessThan(15);
+  expect(casesAmongFirst(250)).toBeGreaterThan(40);
+  expect(casesAmongFirst(250)).toBeLessThan(65);
+  expect(casesAmongFirst(550)).toBeGreaterThanOrEqual(100);
 });
 
 test("the report says how many systematic fault cases ran, and names those that did not", () => {
@@ -97,6 +121,7 @@ test("the report says how many systematic fault cases ran, and names those that 
       lostMessages: ["vote"],
     },
   ]);
+  expect(hiddenKindsText([row])).toBe(", but only 1 of 6 simple cases ran");
   expect(caseTexts([row], false)).toEqual([
     "Simple cases under abd: 1 of 6 ran.",
     "Not run under abd: c; d; e; and 1 more (see --full).",

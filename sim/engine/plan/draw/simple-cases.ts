@@ -64,11 +64,17 @@ export function listCases(
   return cases.sort((a, b) => rankOf(a) - rankOf(b));
 }
 
-/** Another moment for the same role and fault seldom finds another bug, so the moment weighs most. */
+/**
+ * Counts the steps from the likeliest role and moment of the case's fault. Another role or moment seldom finds another bug, so each
+ * fault comes once before any variant. Sequences and cases under load take longer, so they follow the single faults.
+ */
 function rankOf({ role, fault, moment, loses }: SimpleCase): number {
-  if (isSequence(fault) || !PLAIN_MOMENTS.includes(moment)) return 15;
-  // A write revokes leases, so a wrong clock does the most harm while the cluster is idle.
-  const moments = fault.startsWith("clock") ? PLAIN_MOMENTS.toReversed() : shape.moment.options;
-  const momentRank = loses === true ? 0 : moments.indexOf(moment);
-  return shape.fault.options.indexOf(fault) + 3 * shape.role.options.indexOf(role) + 5 * momentRank;
+  // A clock that is ahead does harm at a follower, which then replaces the leader too early.
+  const followerFirst = ["clock-forward", "clock-fast", ...ONLY_FOR.follower].includes(fault);
+  const roleRank = (followerFirst ? ["follower", "leader", "restarted"] : shape.role.options).indexOf(role);
+  if (isSequence(fault) || !PLAIN_MOMENTS.includes(moment)) return roleRank + 0.5;
+  if (loses === true) return roleRank + 1;
+  // A write revokes leases, so a wrong clock or a pause does the most harm while the cluster is idle.
+  const moments = fault.startsWith("clock") || fault === "pause" ? PLAIN_MOMENTS.toReversed() : PLAIN_MOMENTS;
+  return roleRank + 2 * moments.indexOf(moment);
 }

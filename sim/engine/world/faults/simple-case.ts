@@ -42,6 +42,8 @@ const SEQUENCES = {
   "diverged-log": "returns with a long log that has diverged",
 };
 
+export const SINGLE_FAULT_COUNT = Object.keys(FAULTS).length;
+
 export type CaseSequence = keyof typeof SEQUENCES;
 
 export const isSequence = (fault: string): fault is CaseSequence => Object.hasOwn(SEQUENCES, fault);
