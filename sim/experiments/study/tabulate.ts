@@ -130,12 +130,7 @@ export function tabulate(
       .filter(({ candidate }) => candidate.name === policy)
       .map((cell, place) => [cell, theirs[place] as StudyCell] as const)
       .filter((pair) => pair.every((cell) => estimateOf(cell, index).value !== null));
-    // Candidates are ranked by their cost over all conditions, so that is what must differ by more than the error.
-    const total = (cell: StudyCell, side: 0 | 1): Estimate => ({
-      ...estimateOf(cell, index),
-      value: sumOf(pairs, (pair) => estimateOf(pair[side], index).value ?? 0),
-    });
-    const isWithinError = pairs.every(([a, b]) => areWithinError(total(a, 0), total(b, 1)));
+    const isWithinError = areMeansClose(pairs.map(([a, b]) => [estimateOf(a, index), estimateOf(b, index)]));
     return {
       ...sampler.meanDifference(
         measures[index] as Measure,
@@ -145,6 +140,12 @@ export function tabulate(
     };
   };
   return { rows, costDifference };
+}
+
+/** Candidates are ranked by their mean cost over the conditions, so the means must differ by more than the CPU model's error. */
+function areMeansClose(pairs: readonly (readonly [Estimate, Estimate])[]): boolean {
+  const total = (side: 0 | 1): number => sumOf(pairs, (pair) => pair[side].value ?? 0);
+  return pairs.every(([a, b]) => areWithinError({ ...a, value: total(0) }, { ...b, value: total(1) }));
 }
 
 function estimatesIn(
@@ -196,9 +197,11 @@ function yearlyOf(
   if (year === undefined) return {};
   const measures = measuresToTake(study);
   const own = [...estimatesOf.keys()].filter(({ candidate }) => candidate === normal.candidate);
-  const incidentCells = year.incidents.map(({ condition, perYear }) => {
-    return { perYear, cell: own.find((each) => conditionName(each.condition) === condition) as StudyCell };
-  });
+  const cellOf = (name: string) => own.find((each) => conditionName(each.condition) === name) as StudyCell;
+  const incidentCells = year.incidents.map(({ condition, perYear }) => ({
+    perYear,
+    cell: cellOf(condition),
+  }));
   const estimateOf = (cell: StudyCell, name: string): Estimate =>
     estimatesOf.get(cell)?.[measures.indexOf(name)] as Estimate;
   function partOf(cell: StudyCell, name: string): YearPart {
