@@ -109,7 +109,7 @@ function toleranceLosses(own: readonly StudyRow[], rivals: readonly StudyRow[]):
   const lacking = own.flatMap(({ condition, tolerance }) =>
     (["readNodes", "writeNodes", "readZones", "writeZones"] as const).flatMap((field) => {
       const theirs = rivals.map((row) => (row.condition === condition ? (row.tolerance?.[field] ?? 0) : 0));
-      const failures = counted(Math.max(...theirs), field.endsWith("Nodes") ? "node" : "zone");
+      const failures = counted((tolerance?.[field] ?? 0) + 1, field.endsWith("Nodes") ? "node" : "zone");
       const invariant = `${field.startsWith("read") ? "reads" : "writes"} with ${failures} down`;
       return Math.max(...theirs) > (tolerance?.[field] ?? 0) ? { invariant, condition } : [];
     }),
