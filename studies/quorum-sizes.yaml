@@ -5,7 +5,8 @@ story: >
   How many of three replicas should answer a read, and how many should confirm a write? Every pair of R and W is
   compared with majorities on both sides, on a network of one data centre and on a wide one.
 scenario:
-  cpu: none # remove this to count CPU time with the shipped calibration
+  # These latencies were measured on running servers, so they already include the CPU time.
+  cpu: none
   cluster: { machines: [n1, n2, n3, n4], replication: 3 }
   workload: { clients: 4, rate: 50/s, keys: 10, mix: { get: 6, set: 4 }, deadline: 2s }
   phases: { safety: 4s, settle: 3s, audit: 5s }
@@ -39,7 +40,8 @@ networks:
             - { weight: 38%, kind: pareto, min: 1.05ms, shape: 1.51 }
             - { weight: 62%, kind: exponential, mean: 5.46448ms }
     near: { machines: [n1, n2, n3, n4], away: 75ms }
-measures: [read-p50, read-p99, write-p50, write-p99, stale-hits, broken-keys, messages]
+measures: [read-p50, read-p99, write-p50, write-p99, stale-hits, t-visibility-10ms, broken-keys, messages]
 seeds: 20
 bounds: ["read-p99 < 200ms", "stale-hits = 0", "hit-ratio > 75%"]
+# Smaller quorums are chosen for their latency, so that is the cost.
 cost: read-p50
