@@ -81,7 +81,7 @@ export function failuresFirst(
 const NARROW = 80;
 
 /** Renders operations in time order, each with its id, machine, time, request and result. */
-export function operationLines(operations: readonly Operation[], page: Page): string[] {
+function operationLines(operations: readonly Operation[], page: Page): string[] {
   if (operations.length === 0) return [];
   const inOrder = [...operations].sort((a, b) => a.callUs - b.callUs || a.returnUs - b.returnUs);
   const shown = inOrder.slice(0, OPERATIONS_SHOWN_MAX);
