@@ -1,11 +1,12 @@
 import { expect, test } from "vitest";
-import type { FuzzCall } from "../../sim/cache/workload/api/api-call.ts";
 import type { Plan } from "../../sim/engine/contract/plan.ts";
 import { outcomeOf, repeatedly } from "../support/api-runs.ts";
 import type { Fuzzer } from "../../sim/cache/fuzzers/harness/fuzzer.ts";
 import { createVirtualTime } from "../../sim/cache/fuzzers/harness/virtual-time.ts";
 import { fuzz } from "./runner/fuzz.ts";
 import { CLUSTER_FUZZERS } from "../../sim/cache/fuzzers/cluster/index.ts";
+import type { FuzzCall } from "../../sim/cache/fuzzers/harness/machine-cluster.ts";
+import { createPick } from "../../sim/cache/workload/api/api-call.ts";
 
 const DEADLINE_MS = 2500;
 const NUMBERS = 5040;
@@ -17,7 +18,8 @@ function inVirtualTime(work: (call: FuzzCall) => Promise<void>): Fuzzer {
     const [choice, number] = [pick(NUMBERS), pick(NUMBERS)];
     const untilMs = clock.now().monoMs + DEADLINE_MS;
     const left = () => ({ deadlineMs: Math.floor(untilMs - clock.now().monoMs) });
-    return drive(work({ clock, id: `c1:1:${choice}:${number}`, number, left }));
+    const id = `c1:1:${choice}:${number}`;
+    return drive(work({ clock, id, number, left, pick: createPick(id) }));
   };
 }
 

@@ -12,6 +12,7 @@ import { WIRE_FORMATS, WIRE_VERSION, type WireFormat } from "../../../src/wire/c
 import type { Plan } from "../../engine/contract/plan.ts";
 import type { MessageWork } from "../../engine/world/machines/cpu-costs.ts";
 import { workOf } from "./message-work.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 const [USUAL] = WIRE_FORMATS as readonly [WireFormat];
 const VERSION = WIRE_VERSION + 1;
@@ -53,12 +54,8 @@ export const FRAME_BYTES_MAX = 16_777_216;
 export const tracedFrames = createCodec({ frameBytesMax: FRAME_BYTES_MAX, formats: ALL_FORMATS });
 
 export function workOfFrame(frame: Uint8Array): MessageWork {
-  try {
-    return workOf(tracedFrames.decode(withoutStamp(frame)));
-  } catch {
-    // The frame cannot be decoded because the network corrupted it, so report no message kind and no records.
-    return { kind: "", records: 0 };
-  }
+  // If the network has corrupted the frame, it cannot be decoded, so report no message kind and no records.
+  return tryOr(() => workOf(tracedFrames.decode(withoutStamp(frame))), { kind: "", records: 0 });
 }
 
 export function describeFrame(frame: Uint8Array): unknown {

@@ -3,6 +3,7 @@ import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../src/index.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { mistakeNote } from "../../engine/contract/system-note.ts";
+import { tapSent } from "./tapped-network.ts";
 
 /** How long the program runs after stopping its cache. A write that the cache acknowledged in this time would be lost. */
 const OTHER_THINGS_MS = 200;
@@ -25,13 +26,9 @@ export function createEnding(machine: MachineEnv, hasConnections: boolean): Endi
   }
 
   return {
-    network: {
-      ...network,
-      send(to, frame) {
-        if (isStopped) sent++;
-        network.send(to, frame);
-      },
-    },
+    network: tapSent(network, () => {
+      if (isStopped) sent++;
+    }),
     async end(cache) {
       await cache.stop();
       isStopped = true;

@@ -4,11 +4,12 @@
  * one event.
  */
 import { prefixOf } from "../../../src/base/key-names.ts";
-import type { CacheOptions, Disk, Policy, PolicyKit, Transport } from "../../../src/index.ts";
+import type { CacheOptions, Disk, Policy, PolicyKit } from "../../../src/index.ts";
 import { API_NAMESPACE } from "../workload/api/api-call.ts";
 import type { Contents } from "./cache-node.ts";
 import type { Incarnation } from "./incarnation.ts";
 import { isMeterPaused, unmetered } from "./work-meter.ts";
+import { tapReceived } from "./tapped-network.ts";
 
 /** One in this many preloaded keys expires, all at the same moment in the middle of the fault phase. */
 const EXPIRING_EVERY = 3;
@@ -59,7 +60,8 @@ export function withLargeStore(
   return {
     options: {
       ...options,
-      transport: options.transport && frameByFrame(options.transport, beginEvent),
+      // Meter each frame as a separate event, even if several arrive at the same instant.
+      transport: options.transport && tapReceived(options.transport, beginEvent),
       hooks: options.hooks && { ...options.hooks, onWork },
       ...(isFilled && { start: "new", policy: { ...policy, create } }),
     },
@@ -74,18 +76,6 @@ export function withLargeStore(
         { name: "bytes hashed in one event", level: work.peakBytes, max: bytesPerEvent },
       ],
     },
-  };
-}
-
-/** Meters each frame as a separate event, even if several arrive at the same instant. */
-function frameByFrame(transport: Transport, onFrame: () => void): Transport {
-  return {
-    ...transport,
-    onFrame: (receive) =>
-      transport.onFrame((from, frame) => {
-        onFrame();
-        receive(from, frame);
-      }),
   };
 }
 

@@ -18,6 +18,7 @@ import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { MachineEnv, NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { tracedFrames } from "./cache-frames.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
+import { tapReceived, tapSent } from "./tapped-network.ts";
 
 export interface MemoryWatch {
   /** The instrumented machine and policy with which the node must be started. */
@@ -122,17 +123,9 @@ export function watchMemory(machine: MachineEnv, policy: Policy): MemoryWatch {
 }
 
 function tapped(port: NetworkPort, note: (traffic: Traffic) => void): NetworkPort {
+  const sending = tapSent(port, (peer, frame) => note({ kind: "departure", peer, frame }));
   return {
-    ...port,
-    send(peer, frame) {
-      note({ kind: "departure", peer, frame });
-      port.send(peer, frame);
-    },
-    onFrame: (receive) =>
-      port.onFrame((peer, frame) => {
-        note({ kind: "arrival", peer, frame });
-        receive(peer, frame);
-      }),
+    ...tapReceived(sending, (peer, frame) => note({ kind: "arrival", peer, frame })),
     onReset: (callback) =>
       port.onReset((peer) => {
         note({ kind: "reset", peer, frame: null });

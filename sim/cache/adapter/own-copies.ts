@@ -7,6 +7,7 @@ import type { ReplicaEntry } from "../../engine/contract/invariant.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { compareTexts, memoized } from "../../engine/kernel/collections.ts";
 import { storedKeyOf } from "./protocols.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 /**
  * The values that any node was asked to store, by key. This is needed because `copyOf` cannot list keys, and a script's plan has
@@ -44,7 +45,8 @@ export function ownCopiesOf(
   const entries = [...(writtenByPlan.get(plan) ?? [])].flatMap(([stored, written]): ReplicaEntry[] => {
     const key = namedKeyOf(stored)?.key;
     if (key === undefined || storedKeyOf(plan, key) !== stored) return [];
-    const copy = readCopy(node, stored, written);
+    // A key whose `copyOf` throws is left out. `replay --state` shows the error.
+    const copy = tryOr(() => readCopy(node, stored, written), null);
     if (copy === null) return [];
     const { text, values } = copy;
     const [value] = values;
@@ -62,18 +64,11 @@ interface Copy {
   readonly values: ReadonlySet<string>;
 }
 
-/**
- * Reads a key's copy, or returns null for a missing key or tombstone. An error in `copyOf` also gives null; `replay --state`
- * shows it.
- */
+/** Reads a key's copy, or returns null for a missing key or tombstone. */
 function readCopy(node: PolicyNode, key: string, written: ReadonlySet<string>): Copy | null {
-  try {
-    const copy = node.copyOf?.(key) ?? null;
-    if (copy === null || (typeof copy === "object" && "value" in copy && copy.value === null)) return null;
-    return describeCopy(copy, written);
-  } catch {
-    return null;
-  }
+  const copy = node.copyOf?.(key) ?? null;
+  if (copy === null || (typeof copy === "object" && "value" in copy && copy.value === null)) return null;
+  return describeCopy(copy, written);
 }
 
 /** Returns a copy as JSON with sorted fields, and the written values that it contains. */

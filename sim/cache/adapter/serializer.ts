@@ -2,6 +2,7 @@
 import type { Serializer } from "../../../src/index.ts";
 import { jsonOf } from "../../../src/storage/store/whole-json.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 /** The prefix of a serialized byte array. No JSON text starts with it. */
 const BYTES = "bytes ";
@@ -30,11 +31,7 @@ function withEnd(serializer: Serializer, end: string): Serializer {
     stringify: (value) => serializer.stringify(value) + end,
     parse(text) {
       if (!text.endsWith(end)) return DAMAGED;
-      try {
-        return serializer.parse(text.slice(0, text.length - end.length));
-      } catch {
-        return DAMAGED;
-      }
+      return tryOr(() => serializer.parse(text.slice(0, text.length - end.length)), DAMAGED);
     },
   };
 }

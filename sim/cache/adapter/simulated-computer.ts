@@ -4,7 +4,7 @@
  */
 import type { Computer, OpenFile } from "../../../src/storage/wal/file-system.ts";
 import type { DiskPort } from "../../engine/world/disks/disk-port.ts";
-import { type Entry, type FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
+import { type Entry, FileTree, Folder, GONE } from "../../engine/world/disks/file-tree.ts";
 import { StoredFile } from "../../engine/world/disks/stored-file.ts";
 
 /** The block size. A full disk still accepts bytes that fit in a file's last block. Longer reads and writes are split into blocks. */
@@ -93,7 +93,7 @@ export function createSimulatedComputer(
 }
 
 /** Creates a computer whose files are on no machine's disk, so syncs are instant and space is unlimited. */
-export function computerOf(files: FileTree): Computer {
+export function computerOf(files = new FileTree(() => 0)): SimulatedComputer {
   return createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
 }
 

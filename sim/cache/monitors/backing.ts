@@ -6,6 +6,9 @@ import { type Message, messageTypeOf, withoutStamp } from "../../../src/index.ts
 import type { NetworkPort } from "../../engine/world/machines/machine-env.ts";
 import { memoized } from "../../engine/kernel/collections.ts";
 import { tracedFrames } from "../adapter/cache-frames.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
+import type { ChannelState } from "../../../src/replication/near/channel.ts";
+import { tapReceived, tapSent } from "../adapter/tapped-network.ts";
 
 const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([
   "watch",
@@ -18,19 +21,11 @@ const TYPES: ReadonlySet<string | null> = new Set<Message["type"]>([
 export interface Backing {
   listenTo(network: NetworkPort): NetworkPort;
   /** Returns the replicas that have promised to invalidate the key's near copy, each with its position in its notification stream. */
-  reliedOn(key: string): ReadonlyMap<string, Position>;
-}
-
-/** A position in a replica's stream of invalidation notifications. */
-export interface Position {
-  /** The replica's incarnation. Channels are numbered within an incarnation. */
-  readonly incarnation: number;
-  readonly channel: number;
-  readonly sequence: number;
+  reliedOn(key: string): ReadonlyMap<string, ChannelState>;
 }
 
 interface Replica {
-  latest: Position;
+  latest: ChannelState;
   /** The positions of the notifications that the node has received. */
   readonly heard: Set<string>;
 }
@@ -39,7 +34,7 @@ interface Replica {
  * The replicas that promised to invalidate a node's local copy of one key. Each maps to the position that its stream of
  * invalidations had reached when it made the promise.
  */
-type Agreements = Map<string, Position>;
+type Agreements = Map<string, ChannelState>;
 
 export function createBacking(): Backing {
   const replicas = new Map<string, Replica>();
@@ -72,7 +67,7 @@ export function createBacking(): Backing {
   }
 
   /** Whether the node has received every notification that the replica has sent since it agreed, up to the latest. */
-  function hasReceivedAll({ heard, latest }: Replica, since: Position): boolean {
+  function hasReceivedAll({ heard, latest }: Replica, since: ChannelState): boolean {
     if (!isLater(latest, since)) return true;
     if (latest.incarnation !== since.incarnation || latest.channel !== since.channel) return false;
     for (let sequence = since.sequence + 1; sequence <= latest.sequence; sequence++) {
@@ -82,20 +77,12 @@ export function createBacking(): Backing {
   }
 
   return {
-    listenTo: (network) => ({
-      ...network,
-      send(to, frame) {
-        read(frame, noteSent);
-        network.send(to, frame);
-      },
-      onFrame: (receive) =>
-        network.onFrame((from, frame) => {
-          read(frame, (message) => noteArrived(from, message));
-          receive(from, frame);
-        }),
-    }),
+    listenTo(network) {
+      const sending = tapSent(network, (_to, frame) => read(frame, noteSent));
+      return tapReceived(sending, (from, frame) => read(frame, (message) => noteArrived(from, message)));
+    },
     reliedOn(key) {
-      const positions = new Map<string, Position>();
+      const positions = new Map<string, ChannelState>();
       for (const [name, since] of latestByKey.get(key) ?? []) {
         const replica = replicas.get(name);
         if (replica !== undefined && hasReceivedAll(replica, since)) positions.set(name, replica.latest);
@@ -107,20 +94,15 @@ export function createBacking(): Backing {
 
 function read(frame: Uint8Array, take: (message: Message) => void): void {
   if (!TYPES.has(messageTypeOf(frame))) return;
-  let message: Message;
-  try {
-    message = tracedFrames.decode(withoutStamp(frame));
-  } catch {
-    // Ignore a frame that cannot be decoded, since it was corrupted in transit.
-    return;
-  }
-  take(message);
+  // Ignore a frame that cannot be decoded, since it was corrupted in transit.
+  const message = tryOr(() => tracedFrames.decode(withoutStamp(frame)), null);
+  if (message !== null) take(message);
 }
 
-function isLater(a: Position, b: Position): boolean {
+function isLater(a: ChannelState, b: ChannelState): boolean {
   return (a.incarnation - b.incarnation || a.channel - b.channel || a.sequence - b.sequence) > 0;
 }
 
-function nameOf({ incarnation, channel, sequence }: Position): string {
+function nameOf({ incarnation, channel, sequence }: ChannelState): string {
   return `${incarnation} ${channel} ${sequence}`;
 }

@@ -7,11 +7,11 @@
  * permits, and does not depend on wall clocks.
  */
 import type { Kernel } from "../../engine/kernel/kernel.ts";
-import type { MachineEnv } from "../../engine/world/machines/machine-env.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { countEach } from "../../engine/kernel/collections.ts";
 import { changedEnv } from "../../engine/run/changed-env.ts";
 import type { ExpiryMeter, MeteredSystem } from "../../engine/run/run-options.ts";
+import { tapReceived, tapSent } from "../adapter/tapped-network.ts";
 
 interface Sent {
   readonly incarnation: number;
@@ -19,11 +19,9 @@ interface Sent {
 }
 
 /** The message that a machine uses to estimate a peer's clock. */
-interface Known {
-  readonly incarnation: number;
+interface Known extends Sent {
   /** The time from sending the message until it was handled. */
   readonly transitUs: number;
-  readonly atUs: number;
 }
 
 /** An upper bound on the rounding error of one clock conversion. */
@@ -56,24 +54,17 @@ export function createExpiryMeter(
   return {
     watch(env) {
       const known = new Map<string, Known>();
-      const network: MachineEnv["network"] = {
-        ...env.network,
-        send(to, frame) {
-          const clock = known.get(to);
-          if (clock !== undefined) worstUs = Math.max(worstUs, lossUs(clock));
-          sent.set(frame, { incarnation: env.incarnation, atUs: kernel.nowUs });
-          env.network.send(to, frame);
-        },
-        onFrame(receive) {
-          env.network.onFrame((from, frame) => {
-            // Look up the frame by object identity. A corrupted frame is a copy, so it is not found, which is harmless because
-            // the receiver rejects it.
-            const origin = sent.get(frame);
-            if (origin !== undefined) note(known, from, origin);
-            receive(from, frame);
-          });
-        },
-      };
+      const sending = tapSent(env.network, (to, frame) => {
+        const clock = known.get(to);
+        if (clock !== undefined) worstUs = Math.max(worstUs, lossUs(clock));
+        sent.set(frame, { incarnation: env.incarnation, atUs: kernel.nowUs });
+      });
+      const network = tapReceived(sending, (from, frame) => {
+        // Look up the frame by object identity. A corrupted frame is a copy, so it is not found, which is harmless because
+        // the receiver rejects it.
+        const origin = sent.get(frame);
+        if (origin !== undefined) note(known, from, origin);
+      });
       return changedEnv(env, { network });
     },
     allowanceUs(history, crashCount) {

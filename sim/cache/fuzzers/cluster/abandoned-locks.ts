@@ -1,6 +1,6 @@
 /** Tests what happens to a lock when its holder's node crashes. */
-import { type FuzzCall, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 
 const NAME = "work";
 /** The lock's TTL after its last renewal. */

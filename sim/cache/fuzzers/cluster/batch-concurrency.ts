@@ -1,7 +1,7 @@
 /** Tests the concurrency limit of batch calls, and their behaviour when a node is unresponsive. */
 import { type Cache, edgeOf } from "../../../../src/index.ts";
-import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { choiceOf, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { within } from "../harness/deadlines.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 
@@ -64,9 +64,8 @@ export async function countAtOnce(fuzzCall: FuzzCall): Promise<void> {
  * and all other keys must succeed.
  */
 export async function askWithoutOne(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { clock, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const pick = createPick(id);
   const [concurrency, policy] = [1 + pick(4), POLICIES[pick(POLICIES.length)]];
   const options = { policy, replication: 1, timing: { deadlineMs: USUAL_MS } };
   await withOwnCluster(fuzzCall, options, async ({ network, caches: [cache] }) => {

@@ -1,7 +1,6 @@
 /** Checks the notifications of `followChanges` against a known sequence of writes. */
 import type { KeyChange } from "../../../../src/index.ts";
-import type { FuzzCall } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { mustBe } from "../harness/checks.ts";
 

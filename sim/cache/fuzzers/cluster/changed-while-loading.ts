@@ -1,7 +1,7 @@
 /** Changes a key while its loader runs, and checks which callers receive the loaded value. */
 import type { Cache } from "../../../../src/index.ts";
-import { type FuzzCall, choiceOf, createPick, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { choiceOf, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { load, lookUpOrLoad } from "../../workload/api/load-methods.ts";
 import { POLICIES, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -26,9 +26,8 @@ async function mustHave(caches: readonly Cache[], key: string, value: unknown, w
 
 /** A loaded value must replace a stale one, even one touched during the load. `compareAndSet` treats a stale value as absent. */
 export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
-  const { id, number, left } = fuzzCall;
+  const { pick, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const pick = createPick(id);
   const isCompared = pick(2) === 0;
   const options = {
     policy: choiceOf(isCompared ? COMPARING : POLICIES, fuzzCall),
@@ -58,9 +57,8 @@ export async function changeWhileStale(fuzzCall: FuzzCall): Promise<void> {
 
 /** Concurrent callers share one load. A caller that arrives after a tag deletion, or after the value's TTL, must get a newer load. */
 export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { clock, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const pick = createPick(id);
   const [isDeleted, isElsewhere] = [pick(2) === 0, pick(2) === 0];
   const isShort = !isDeleted && !isElsewhere && pick(2) === 0;
   const policy = choiceOf(SAFE_POLICIES, fuzzCall);
@@ -95,7 +93,7 @@ export async function shareLoads(fuzzCall: FuzzCall): Promise<void> {
 
 /** A load must replace an unreadable value that another release wrote. */
 export async function loadUnreadable(fuzzCall: FuzzCall): Promise<void> {
-  const { id, number, left } = fuzzCall;
+  const { pick, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   let release = "1 ";
   const serializer = {
@@ -105,7 +103,7 @@ export async function loadUnreadable(fuzzCall: FuzzCall): Promise<void> {
       return JSON.parse(text.slice(release.length));
     },
   };
-  const whenUnavailable = createPick(id)(2) === 0 ? "fail" : "load";
+  const whenUnavailable = pick(2) === 0 ? "fail" : "load";
   await withOwnCluster(fuzzCall, { policy: choiceOf(POLICIES, fuzzCall), serializer }, async ({ caches }) => {
     const [cache, other] = caches;
     await cache.set(KEY, "old", TTL_MS);

@@ -1,15 +1,8 @@
 /** A node writes while its wall clock is far ahead. If the write fails, the error must say whether it may have taken effect. */
 import { messageOf } from "../../../../src/base/errors.ts";
 import { DEFAULT_TIMING, IndeterminateError } from "../../../../src/index.ts";
-import {
-  type FuzzCall,
-  createPick,
-  endOf,
-  failKnown,
-  FOREVER_MS,
-  must,
-} from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { endOf, failKnown, FOREVER_MS, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { aheadOf } from "../harness/skew.ts";
 
 /** The policies to draw from. `quorum` is the most frequent, because only it orders writes by wall-clock time. */
@@ -17,8 +10,7 @@ const POLICIES = ["quorum", "quorum", "quorum", "abd", "paxos", "async-primary"]
 const AHEAD_MS = [300, 2000, 60_000] as const;
 
 export async function writeAhead(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id } = fuzzCall;
-  const pick = createPick(id);
+  const { clock, pick } = fuzzCall;
   const [policy, byMs] = [POLICIES[pick(POLICIES.length)], AHEAD_MS[pick(AHEAD_MS.length)] as number];
   const clockOf = (node: string) => (node === "a" ? aheadOf(clock, byMs) : clock);
   await withOwnCluster(fuzzCall, { policy, clockOf }, async ({ caches }) => {

@@ -4,8 +4,8 @@
  */
 import { ms } from "@phyxius/clock";
 import type { Cache, Namespace } from "../../../../src/index.ts";
-import { type FuzzCall, choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
+import { choiceOf, createPick, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { type OwnCluster, withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { delayIncoming, delayOutgoing } from "../harness/skew.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -39,8 +39,7 @@ async function withLateNode(
 
 /** If a tag or namespace is deleted after a write or load has read its state, the written value must never become visible. */
 export async function deleteMeanwhile(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, number } = fuzzCall;
-  const pick = createPick(id);
+  const { clock, id, pick, number } = fuzzCall;
   const [isSaidLate, hasTag, isLoaded] = [pick(2) === 0, pick(2) === 0, pick(2) === 0];
   await withLateNode(fuzzCall, isSaidLate, async (caches) => {
     const [writer, other] = caches;
@@ -80,8 +79,7 @@ const KEYS = ["a", "b", "c", "d", "e", "f", "g", "h"];
 
 /** Clears a namespace during writes to it. Afterwards, every node must find, list and count the same keys. */
 export async function clearMeanwhile(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id } = fuzzCall;
-  const pick = createPick(id);
+  const { clock, pick } = fuzzCall;
   await withLateNode(fuzzCall, pick(2) === 0, async (caches) => {
     const [writer, other, third] = caches;
     await other.namespace(API_NAMESPACE).set("before", 1, TTL_MS);

@@ -1,8 +1,8 @@
 /** Nodes wait for another node's load, and the loading node crashes. */
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
-import { type FuzzCall, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
 

@@ -9,7 +9,7 @@ import { changeWhileStale, loadUnreadable, shareLoads } from "./changed-while-lo
 import { askTheDying, callWhenCutOff } from "./partitioned-calls.ts";
 import { listWhenCutOff } from "./partitioned-listings.ts";
 import { clearMeanwhile, deleteMeanwhile } from "./concurrent-deletes.ts";
-import { type FuzzCall, createPick } from "../../workload/api/api-call.ts";
+import { createPick } from "../../workload/api/api-call.ts";
 import { answerLate } from "./late-replies.ts";
 import { askWithoutOne, countAtOnce } from "./batch-concurrency.ts";
 import { missLate, writeWhileLoading } from "./overtaken-loads.ts";
@@ -18,6 +18,7 @@ import { followQuietly } from "./change-feed.ts";
 import { loseWrites, returnAlone, returnFromLoad } from "./returning-nodes.ts";
 import { endWithValue } from "./near-copy-ttl.ts";
 import { writeAhead, writeBurst } from "./clock-ahead.ts";
+import type { FuzzCall } from "../harness/machine-cluster.ts";
 
 /** A saved plan's operation of the kind `own` selects a fuzzer from this list by index, so the order must not change. */
 export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
@@ -52,6 +53,6 @@ export const CLUSTER_FUZZERS: readonly ((call: FuzzCall) => Promise<void>)[] = [
   askTheDying,
 ];
 
-export async function own(fuzzCall: FuzzCall): Promise<void> {
-  await oneOf(createPick(`own ${fuzzCall.id}`), CLUSTER_FUZZERS)(fuzzCall);
+export async function own(call: Omit<FuzzCall, "pick">): Promise<void> {
+  await oneOf(createPick(`own ${call.id}`), CLUSTER_FUZZERS)({ ...call, pick: createPick(call.id) });
 }

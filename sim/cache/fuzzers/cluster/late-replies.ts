@@ -1,6 +1,6 @@
 /** All messages to one node are delayed. It must measure staleness from when it sent a request, not from when the response arrived. */
-import { type FuzzCall, endOf, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { delayIncoming } from "../harness/skew.ts";
 import { TTL_MS } from "../harness/settings.ts";
 

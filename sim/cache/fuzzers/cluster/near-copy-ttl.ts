@@ -1,6 +1,6 @@
 /** Tests near copies of values whose replicas disagree about the remaining TTL. */
-import { type FuzzCall, createPick, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { aheadOf, delayIncoming } from "../harness/skew.ts";
 import { keysOf } from "../harness/settings.ts";
 
@@ -19,9 +19,9 @@ const NEEDED_MS = 400;
  * already been read.
  */
 export async function endWithValue(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { clock, id, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const [wrong, right] = createPick(id)(2) === 0 ? ["b", "c"] : ["c", "b"];
+  const [wrong, right] = pick(2) === 0 ? ["b", "c"] : ["c", "b"];
   const options = {
     policy: "abd",
     // With two replicas, a response from either one is enough to keep a near copy.

@@ -1,7 +1,7 @@
 /** Tests races in which another operation runs after a key's loader has started and before the load has finished. */
 import type { Transport } from "../../../../src/wire/transport/transport.ts";
-import { type FuzzCall, createPick, endOf, must, createLatch } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { endOf, must, createLatch } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { TTL_MS } from "../harness/settings.ts";
 
@@ -13,8 +13,7 @@ const SOON_MS = 4;
 
 /** A write through the loading node must survive the load, even if all callers of the load have given up. */
 export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
-  const { id, number } = fuzzCall;
-  const pick = createPick(id);
+  const { pick, number } = fuzzCall;
   await withOwnCluster(
     fuzzCall,
     { policy: POLICIES[pick(POLICIES.length)] },
@@ -44,8 +43,7 @@ export async function writeWhileLoading(fuzzCall: FuzzCall): Promise<void> {
 
 /** A second caller misses while the loader runs, but receives the miss only after the load ends. It must still share that load. */
 export async function missLate(fuzzCall: FuzzCall): Promise<void> {
-  const { id, number } = fuzzCall;
-  const pick = createPick(id);
+  const { pick, number } = fuzzCall;
   let held: (() => void)[] | null = null;
   const connect = (transport: Transport): Transport => ({
     ...transport,

@@ -5,15 +5,8 @@ import {
   type KeyedOperations,
   UnavailableError,
 } from "../../../../src/index.ts";
-import {
-  type FuzzCall,
-  choiceOf,
-  createPick,
-  endOf,
-  API_NAMESPACE,
-  must,
-} from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { choiceOf, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { TTL_MS } from "../harness/settings.ts";
 import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -68,7 +61,7 @@ const LOADS: Calls = {
 
 /** Calls `ask` on a node that crashes before it responds, or has already crashed. */
 export async function askTheDying(fuzzCall: FuzzCall): Promise<void> {
-  const isAsked = createPick(fuzzCall.id)(2) === 0;
+  const isAsked = fuzzCall.pick(2) === 0;
   const timing = { deadlineMs: USUAL_MS };
   await withOwnCluster(fuzzCall, { timing }, async ({ network, caches: [cache, other] }) => {
     other.onAsk("anything", () => {
@@ -82,9 +75,8 @@ export async function askTheDying(fuzzCall: FuzzCall): Promise<void> {
 }
 
 export async function callWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { clock, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const pick = createPick(id);
   const policy = choiceOf(SAFE_POLICIES, fuzzCall);
   const deadlineMs = TIMES_MS[pick(TIMES_MS.length)];
   const limit = deadlineMs === undefined ? {} : { deadlineMs };

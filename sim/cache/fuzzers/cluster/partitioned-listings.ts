@@ -1,7 +1,7 @@
 /** Lists several pages of keys while links are cut. A listing must be complete or fail. */
 import { UnavailableError } from "../../../../src/index.ts";
-import { type FuzzCall, choiceOf, createPick, endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
-import { type OwnCluster, withOwnCluster } from "../harness/machine-cluster.ts";
+import { choiceOf, endOf, API_NAMESPACE } from "../../workload/api/api-call.ts";
+import { type OwnCluster, withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { oneOf } from "../harness/random.ts";
 import { SAFE_POLICIES } from "../harness/timed-cluster.ts";
@@ -26,11 +26,10 @@ const NEEDED_MS = 500;
 const LAST_MS = 150;
 
 export async function listWhenCutOff(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { clock, pick, left } = fuzzCall;
   const { deadlineMs } = left();
   if (deadlineMs < NEEDED_MS) return;
   const untilMs = clock.now().monoMs + deadlineMs - LAST_MS;
-  const pick = createPick(id);
   const replication = oneOf(pick, REPLICAS);
   const timing = { deadlineMs: USUAL_MS, retryMs: RETRY_MS, retryMsMax: RETRY_MS };
   const namespace = pick(2) === 0 ? undefined : API_NAMESPACE;

@@ -1,8 +1,8 @@
 /** Checks that each policy rejects the calls it does not support, and that even `naive` is correct without faults. */
 import { ms } from "@phyxius/clock";
 import { type Cache, type KeyedOperations, NotSupportedError } from "../../../../src/index.ts";
-import { type FuzzCall, createPick, endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { endOf, API_NAMESPACE, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { TTL_MS, without } from "../harness/settings.ts";
 import { mustBe } from "../harness/checks.ts";
@@ -37,7 +37,7 @@ const partOf = (cache: Cache, isNamed: boolean): KeyedOperations =>
   isNamed ? cache.namespace(API_NAMESPACE) : cache;
 
 export async function tryAllCalls(fuzzCall: FuzzCall): Promise<void> {
-  const pick = createPick(fuzzCall.id);
+  const { pick } = fuzzCall;
   const policies = Object.keys(ABILITIES);
   // Choose the first policy, `naive`, at least half of the time, because campaigns that test the correct policies would otherwise
   // never run it.

@@ -1,6 +1,6 @@
 /** Nodes of a small cluster return after a partition, or after a crash that lost their memory. */
-import { type FuzzCall, createPick, endOf, must } from "../../workload/api/api-call.ts";
-import { withOwnCluster } from "../harness/machine-cluster.ts";
+import { endOf, must } from "../../workload/api/api-call.ts";
+import { withOwnCluster, type FuzzCall } from "../harness/machine-cluster.ts";
 import { watchTimers } from "../harness/deadlines.ts";
 import { load } from "../../workload/api/load-methods.ts";
 import { TTL_MS } from "../harness/settings.ts";
@@ -42,7 +42,7 @@ export async function returnAlone(fuzzCall: FuzzCall): Promise<void> {
 
 /** A restart cancels the node's loads, so other nodes must not keep waiting for them. */
 export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, number, left } = fuzzCall;
+  const { clock, id, pick, number, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
   const timing = { retryMs: RETRY_MS, retryMsMax: RETRY_MS };
   const options = { waitForOthersMs: WAIT_MS, ttlMs: TTL_MS };
@@ -52,7 +52,7 @@ export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
     async ({ caches: [gone, next], restart, pass }) => {
       for (const key of KEYS) void gone.getOrLoad(key, () => new Promise(() => {}), options).catch(() => {});
       await pass(SOON_MS);
-      const isBefore = createPick(id)(2) === 0;
+      const isBefore = pick(2) === 0;
       const loadAll = () => Promise.all(KEYS.map((key) => load(number, next, key, () => id, options)));
       const waiting = isBefore ? loadAll() : null;
       restart("a");
@@ -71,9 +71,8 @@ export async function returnFromLoad(fuzzCall: FuzzCall): Promise<void> {
 
 /** Another node takes over the keys of a partitioned primary. The old primary must report exactly how many writes it lost. */
 export async function loseWrites(fuzzCall: FuzzCall): Promise<void> {
-  const { clock, id, left } = fuzzCall;
+  const { clock, pick, left } = fuzzCall;
   if (left().deadlineMs < NEEDED_MS) return;
-  const pick = createPick(id);
   const options = {
     policy: "async-primary",
     timing: { retryMs: RETRY_MS, retryMsMax: RETRY_MS, healthMs: RETRY_MS },

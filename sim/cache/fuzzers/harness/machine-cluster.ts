@@ -2,11 +2,16 @@
 import { ms } from "@phyxius/clock";
 import type { Cache } from "../../../../src/index.ts";
 import type { InMemoryNetwork } from "../../../../src/wire/transport/in-memory-transport.ts";
-import { type FuzzCall, createPick, isFailure, must } from "../../workload/api/api-call.ts";
+import { createPick, isFailure, must, type ApiCall } from "../../workload/api/api-call.ts";
 import { watchTimers } from "./deadlines.ts";
 import { createTestCluster, type TestNodeOptions } from "./test-cluster.ts";
+import type { RandomInt } from "./random.ts";
 
 const NODES = ["a", "b", "c"] as const;
+
+export interface FuzzCall extends Pick<ApiCall, "clock" | "id" | "number" | "left"> {
+  readonly pick: RandomInt;
+}
 
 export interface OwnCluster {
   readonly network: InMemoryNetwork;

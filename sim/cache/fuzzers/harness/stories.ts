@@ -1,5 +1,8 @@
 /** Runs several short scenarios ("stories") in one fuzzer. A failure message lists the steps of the failed scenario. */
+import type { Clock } from "@phyxius/clock";
 import { problemOf } from "../../workload/api/api-call.ts";
+import type { Fuzzer } from "./fuzzer.ts";
+import type { RandomInt } from "./random.ts";
 
 /** A failure message shows at most this many of the last steps. */
 const STEPS_MAX = 40;
@@ -36,6 +39,14 @@ export function playTimes(times: number, story: (number: number) => string | nul
   } catch (error) {
     return problemOf(error);
   }
+}
+
+/** Returns a fuzzer that runs a synchronous scenario `times` times. */
+export function repeating(
+  times: number,
+  story: (pick: RandomInt, clock: Clock) => string | null | void,
+): Fuzzer {
+  return (pick, clock) => playTimes(times, () => story(pick, clock));
 }
 
 /** Runs an asynchronous test `times` times in sequence. Returns a description of the first failure, or null. */

@@ -4,8 +4,7 @@ import { must } from "../../workload/api/api-call.ts";
 import type { TimedCluster } from "../harness/timed-cluster.ts";
 import { mustEqual } from "../harness/checks.ts";
 import { type DrawnLoad, type Kept, keptOf, LOAD_MS, type Status, statusOf } from "./drawn-loads.ts";
-import type { Place } from "./places.ts";
-import { type WatchedLoad, watchLoad } from "./watched-load.ts";
+import { type WatchedLoad, watchLoad, type LoadCall } from "./watched-load.ts";
 
 export const STALE_PAUSE_MS = 1000;
 
@@ -25,11 +24,8 @@ export interface KeyModel {
   readonly failures: Map<Cache, { readonly atMs: number; readonly thrown: Error | null }>;
 }
 
-interface LoadStep {
-  readonly cache: Cache;
-  readonly place: Place;
+interface LoadStep extends Pick<LoadCall, "cache" | "place" | "drawn"> {
   readonly model: KeyModel;
-  readonly drawn: DrawnLoad;
   /** A concurrent change that runs during the loader and updates the model. Returns whether it invalidates the load. */
   readonly disturb: (() => Promise<boolean>) | null;
 }

@@ -7,7 +7,7 @@ import type { DrawnLoad } from "./drawn-loads.ts";
 import type { Place } from "./places.ts";
 import { growthOf } from "./counter-growth.ts";
 
-interface LoadCall {
+export interface LoadCall {
   readonly cache: Cache;
   readonly place: Place;
   readonly key: string;

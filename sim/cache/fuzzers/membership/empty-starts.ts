@@ -7,7 +7,7 @@ import { neededOf } from "../../../../src/replication/quorum/catch-up.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { RandomInt } from "../harness/random.ts";
 import { mustEqual } from "../harness/checks.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { drawSetting, fallsSilent, hasOneOutcome } from "./drawn-starts.ts";
 import { answers, playArrival, type Played, type Setting, WAITS } from "./fake-start.ts";
 
@@ -127,6 +127,4 @@ function arrive(pick: RandomInt): void {
   if (fake.deeds.has("votes")) mustHaveAsked(setting, fake, what);
 }
 
-export function checkEmptyStarts(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => arrive(pick));
-}
+export const checkEmptyStarts = repeating(STORIES, arrive);

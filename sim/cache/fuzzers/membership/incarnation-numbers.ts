@@ -13,7 +13,7 @@ import { shifted } from "../harness/skew.ts";
 import { START_MS } from "../harness/virtual-time.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustBe } from "../harness/checks.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 
 const PER_MS = 1024;
 const STORIES = 200;
@@ -42,6 +42,4 @@ function drawIncarnations(pick: RandomInt, clock: Clock): void {
   mustBe(Math.floor(later / PER_MS), Math.floor(nowMs + 1), `the life ${later} dates from the millisecond`);
 }
 
-export function checkIncarnationNumbers(pick: RandomInt, clock: Clock): string | null {
-  return playTimes(STORIES, () => drawIncarnations(pick, clock));
-}
+export const checkIncarnationNumbers = repeating(STORIES, drawIncarnations);

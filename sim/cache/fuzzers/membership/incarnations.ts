@@ -19,7 +19,7 @@ import type { KnownIncarnation } from "../../../../src/base/messages.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt, someOf } from "../harness/random.ts";
 import { mustBe, mustEqual } from "../harness/checks.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { membersNamed } from "./member-parts.ts";
 
 const SELF = "self";
@@ -186,6 +186,4 @@ function hearNews(pick: RandomInt, clock: Clock): void {
   }
 }
 
-export function checkPeerIncarnations(pick: RandomInt, clock: Clock): string | null {
-  return playTimes(STORIES, () => hearNews(pick, clock));
-}
+export const checkPeerIncarnations = repeating(STORIES, hearNews);

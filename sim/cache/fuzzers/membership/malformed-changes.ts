@@ -5,7 +5,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustEqual } from "../harness/checks.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { membersNamed } from "./member-parts.ts";
 
 const BEFORE = firstConfiguration(membersNamed(["a", "b", "c", "d"]));
@@ -41,6 +41,4 @@ function refuse(pick: RandomInt): void {
   );
 }
 
-export function checkMalformedChanges(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => refuse(pick));
-}
+export const checkMalformedChanges = repeating(STORIES, refuse);

@@ -34,6 +34,7 @@ interface PartsOptions {
   readonly incarnation?: number;
   readonly mustCatchUp: boolean;
   readonly hasFixedOwners?: boolean;
+  readonly catchUpPeers?: number | undefined;
 }
 
 export function createParts(clock: Clock, options: PartsOptions): MemberParts {
@@ -53,7 +54,7 @@ export function createParts(clock: Clock, options: PartsOptions): MemberParts {
     hooks,
   });
   const incarnations = createIncarnations(state, new Set([self, ...peers]), self, mustCatchUp);
-  const catchUp = createCatchUp(self, state, membership, incarnations);
+  const catchUp = createCatchUp(self, state, membership, incarnations, options.catchUpPeers);
   return { self, state, membership, incarnations, catchUp };
 }
 

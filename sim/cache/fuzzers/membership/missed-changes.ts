@@ -10,7 +10,7 @@ import { must } from "../../workload/api/api-call.ts";
 import { FIVE, keysOf } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustEqual } from "../harness/checks.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { createParts, drawHistory, groupsOf, idsOf, type MemberParts } from "./member-parts.ts";
 
 const SELF = "a";
@@ -107,6 +107,4 @@ function missChanges(pick: RandomInt, clock: Clock): void {
   }
 }
 
-export function checkMissedChanges(pick: RandomInt, clock: Clock): string | null {
-  return playTimes(STORIES, () => missChanges(pick, clock));
-}
+export const checkMissedChanges = repeating(STORIES, missChanges);

@@ -6,7 +6,7 @@ import { createPlacement } from "../../../../src/index.ts";
 import { must } from "../../workload/api/api-call.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustEqual } from "../harness/checks.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 
 const NODES = ["a", "B", "n10", "n9", "é", "node-6", "z"];
 const ZONES = ["east", "west", "north", "", "a"];
@@ -40,6 +40,4 @@ function place(pick: RandomInt): void {
   );
 }
 
-export function checkPlacedKeys(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => place(pick));
-}
+export const checkPlacedKeys = repeating(STORIES, place);

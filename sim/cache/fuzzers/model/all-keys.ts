@@ -1,5 +1,5 @@
 /** Operations that act on all keys, for the fuzzer that compares a cluster with a reference model. */
-import { type Cache, IndeterminateError, UnavailableError } from "../../../../src/index.ts";
+import { type Cache, IndeterminateError, UnavailableError, type ManyOptions } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { failKnown, must } from "../../workload/api/api-call.ts";
 import { disagreeing } from "./quiescence.ts";
@@ -12,10 +12,7 @@ import { skewMsOf } from "./world.ts";
 const SHORT = { deadlineMs: 25 };
 
 /** During an outage, process one key at a time, so that some keys come before the fault and some after it. */
-function optionsOf(trouble: OutageSettings | null): {
-  readonly concurrency?: number;
-  readonly deadlineMs?: number;
-} {
+function optionsOf(trouble: OutageSettings | null): ManyOptions {
   return trouble === null ? {} : { concurrency: 1, ...trouble.limit };
 }
 

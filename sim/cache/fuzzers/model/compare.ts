@@ -13,7 +13,7 @@ import { createPick, must } from "../../workload/api/api-call.ts";
 import { getAll, listAll, setAll } from "./all-keys.ts";
 import { busy, leftOver, unhealthy, unread, unrepaired, unsettled } from "./quiescence.ts";
 import { Cluster } from "./cluster.ts";
-import { disturb } from "./events.ts";
+import { disturb } from "./disturb.ts";
 import { createFollowers, type Followers } from "./following.ts";
 import { createModel, type Model } from "./model.ts";
 import { crowd, passLock, timeLeft } from "./one-key.ts";

@@ -1,27 +1,24 @@
-/** The faults and other events that the model test injects between client calls. */
+/** The faults and other events that the model test injects between client calls. Each is exported under its `EventName`. */
 import type { Draw } from "../../../engine/kernel/draw.ts";
-import { absence, cut, fullDisk, lateWrites } from "./absences.ts";
-import { getAll, listAll } from "./all-keys.ts";
-import { backup } from "./backup.ts";
-import { clear, loseClearing } from "./clearings.ts";
-import { crampedRestart, forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
-import { runOut } from "./deadlines.ts";
-import { fill } from "./fill.ts";
-import { halfWrites } from "./partial-writes.ts";
-import { listAgain } from "./listings.ts";
-import { loseOne } from "./lost-message.ts";
-import { lose, move, newcomerForgets, rivals } from "./members.ts";
-import { oneFull } from "./full-replica.ts";
-import { outage } from "./outage.ts";
 import { drawNode, type Session, TAGS } from "./session.ts";
-import { twoForget } from "./majority-amnesia.ts";
-import { type EventName, SLEEP_MS_MAX, hasTrait, STALE_MS } from "./world.ts";
+import { SLEEP_MS_MAX } from "./world.ts";
 
-/** Runs an event, and resolves with its description, or with null if it is not possible in the current state. */
-type Event = (session: Session, draw: Draw) => Promise<string | null>;
+export { absence, cut, fullDisk, lateWrites } from "./absences.ts";
+export { backup } from "./backup.ts";
+export { clear, loseClearing } from "./clearings.ts";
+export { crampedRestart, forget, fullRestart, loseJournal, powerLoss, restart } from "./crashes.ts";
+export { runOut } from "./deadlines.ts";
+export { fill } from "./fill.ts";
+export { oneFull } from "./full-replica.ts";
+export { listAgain } from "./listings.ts";
+export { loseOne } from "./lost-message.ts";
+export { twoForget } from "./majority-amnesia.ts";
+export { lose, move, newcomerForgets, rivals } from "./members.ts";
+export { outage } from "./outage.ts";
+export { halfWrites } from "./partial-writes.ts";
 
 /** Suspends all machines. Some monotonic clocks do not count suspended time, but relative TTLs require one that does. */
-async function sleep(session: Session, draw: Draw): Promise<string> {
+export async function sleep(session: Session, draw: Draw): Promise<string> {
   const { world, cluster } = session;
   const sleptMs = draw.pick("for", [700, SLEEP_MS_MAX]);
   session.sleptMs += sleptMs;
@@ -33,7 +30,7 @@ async function sleep(session: Session, draw: Draw): Promise<string> {
 /** The limit on all backward clock steps combined. Nodes keep expired records for this much extra time. */
 const SET_BACK_MS_MAX = 2500;
 
-async function setBack(session: Session, draw: Draw): Promise<string | null> {
+export async function setBack(session: Session, draw: Draw): Promise<string | null> {
   const { world, cluster, model, happened } = session;
   // Under the `quorum` policy, allow only one jump of the wall clock. A node that does not read its clock between two jumps would
   // see only their sum.
@@ -47,66 +44,10 @@ async function setBack(session: Session, draw: Draw): Promise<string | null> {
   return `all wall clocks are set back by ${byMs} ms`;
 }
 
-async function deleteTag(session: Session, draw: Draw): Promise<string> {
+export async function deleteTag(session: Session, draw: Draw): Promise<string> {
   const cache = drawNode(session, draw);
   const tag = draw.pick("tag", TAGS);
   await cache.deleteTag(tag);
   session.model.delete((_key, { tags }) => tags.includes(tag));
   return `${cache.self} deletes the tag ${tag}`;
-}
-
-const EVENT: Readonly<Record<EventName, Event>> = {
-  cut,
-  restart,
-  move,
-  sleep,
-  setBack,
-  clear,
-  deleteTag,
-  powerLoss,
-  loseJournal,
-  lose,
-  forget,
-  outage,
-  fill,
-  absence,
-  lateWrites,
-  fullDisk,
-  halfWrites,
-  fullRestart,
-  listAgain,
-  rivals,
-  twoForget,
-  backup,
-  newcomerForgets,
-  loseOne,
-  runOut,
-  oneFull,
-  loseClearing,
-  crampedRestart,
-};
-
-/** Runs a random one of the events that this test has enabled. Resolves with its name, or with null if none is possible. */
-async function happen(session: Session, draw: Draw): Promise<EventName | null> {
-  for (const name of draw.shuffle("events", session.world.events)) {
-    const happened = await EVENT[name](session, draw);
-    if (happened === null) continue;
-    session.happened.add(name);
-    session.trail.push(happened);
-    return name;
-  }
-  return null;
-}
-
-/** Runs a random event. Half of the time, one node reads all keys just before and just after it. */
-export async function disturb(session: Session, draw: Draw): Promise<void> {
-  const { world, cluster } = session;
-  const reader = draw.uniform("reads") < 0.5 ? drawNode(session, draw.at("reader")).self : null;
-  if (reader !== null) await getAll(session, cluster.cacheOf(reader));
-  const name = await happen(session, draw);
-  if (name === null || reader === null || reader === session.cutOff || !cluster.members().includes(reader))
-    return;
-  if (world.hasNear && hasTrait(name, "writes")) await session.pass(STALE_MS + 1);
-  await getAll(session, cluster.cacheOf(reader));
-  if (draw.uniform("lists") < 0.5) await listAll(session, draw.at("list"));
 }

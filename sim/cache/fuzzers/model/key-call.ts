@@ -1,13 +1,13 @@
 /** The context of a single-key operation in the model test, and steps that several operations share. */
-import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+import type { Cache, KeyedOperations, OperationOptions } from "../../../../src/index.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must } from "../../workload/api/api-call.ts";
 import type { Span } from "./model.ts";
-import { type Limit, requireFound, requireSafe, type Session, TAGS, timed, valueText } from "./session.ts";
+import { requireFound, requireSafe, type Session, TAGS, timed, valueText } from "./session.ts";
 
 /** Settings for calls during an outage, when they are allowed to fail. */
 export interface OutageSettings {
-  readonly limit: Limit;
+  readonly limit: OperationOptions;
   /** Marks a key whose value may have changed in a way that the model does not know. */
   readonly doubt: (key: string) => void;
 }
@@ -26,7 +26,7 @@ export interface Call {
 
 export function ask<Result>(
   { session, trouble }: Call,
-  call: (limit: Limit) => Promise<Result>,
+  call: (limit: OperationOptions) => Promise<Result>,
 ): Promise<[Result, Span]> {
   const limit = trouble?.limit ?? {};
   return timed(session, () => call(limit), limit);

@@ -2,7 +2,7 @@
  * A model-test event in which two members lose their memory together. Keys for which they were the majority may be lost. No key
  * may revert to an older value, and all other keys must keep their values.
  */
-import { type Cache, createPlacement } from "../../../../src/index.ts";
+import { type Cache, createPlacement, type OperationOptions } from "../../../../src/index.ts";
 import { namedKeyOf } from "../../../../src/base/key-names.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
@@ -10,7 +10,7 @@ import { failKnown, must } from "../../workload/api/api-call.ts";
 import { setAll } from "./all-keys.ts";
 import { disagreeing } from "./quiescence.ts";
 import { hasPrimary, mayRestart, recover } from "./recovery.ts";
-import { drawNode, eventually, type Limit, partOf, type Session, sparesOf, valueText } from "./session.ts";
+import { drawNode, eventually, partOf, type Session, sparesOf, valueText } from "./session.ts";
 import { STALE_MS, TIMING } from "./world.ts";
 
 /**
@@ -48,7 +48,7 @@ async function requireLatest(
   cache: Cache,
   key: string,
   mayBeLost: boolean,
-  limit: Limit,
+  limit: OperationOptions,
 ): Promise<void> {
   const { value } = await partOf(session, cache).read(key, limit);
   const latest = session.model.entryOf(key)?.value;
@@ -71,7 +71,7 @@ export async function twoForget(session: Session, draw: Draw): Promise<string | 
   await Promise.all(forgetting.map((node) => cluster.restart(node, "lost")));
   cluster.linkDelays = null;
 
-  const lookAtAll = (own: Draw, limit: Limit): readonly Promise<void>[] =>
+  const lookAtAll = (own: Draw, limit: OperationOptions): readonly Promise<void>[] =>
     world.keys.map((key) =>
       requireLatest(session, drawNode(session, own.at(key)), key, atRisk.includes(key), limit),
     );

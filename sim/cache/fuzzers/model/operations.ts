@@ -7,6 +7,7 @@ import { ask, type Call, overwrite, readVersion, remove, set, type OutageSetting
 import { getOrLoad, loadAnew } from "./loads.ts";
 import { drawNode, newName, partOf, requireFound, type Session, timed, valueText } from "./session.ts";
 import { BACKING_MS, CALLS_PER_KEY, DEFAULT_TTL_MS } from "./world.ts";
+import { NO_VERSION } from "../../workload/api/known-key.ts";
 
 /** Runs an operation, and resolves with whether it changed or deleted the key's value. */
 type KeyOperation = (call: Call) => Promise<boolean>;
@@ -14,8 +15,6 @@ type KeyOperation = (call: Call) => Promise<boolean>;
 export const TTLS_MS = [150, 600, 3000, 60_000, Infinity];
 export const LASTING_MS = 60_000;
 const CUT_OFF_MS = 50;
-/** A version that never matches, because no node has this name. */
-const NO_VERSION = "1.nobody@1";
 
 async function get(call: Call): Promise<boolean> {
   const { session, cache, part, key } = call;

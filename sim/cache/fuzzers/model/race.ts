@@ -142,11 +142,7 @@ export async function race(session: Session, draw: Draw): Promise<void> {
       return value;
     }
     const call = () => load(way, partOf(session, cache), key, loader, { ...options, ...own });
-    const [value, span] = await timed(
-      session,
-      call,
-      own.deadlineMs === undefined ? {} : { deadlineMs: own.deadlineMs },
-    );
+    const [value, span] = await timed(session, call, own);
     must(value !== undefined, `a load at ${node} gave nothing`);
     seen.answers.push({ node, value, ...span });
   }

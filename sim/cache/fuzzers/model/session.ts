@@ -1,7 +1,7 @@
 /** The state that all steps of a model test share. */
 import type { Clock } from "@phyxius/clock";
 import { memoized } from "../../../engine/kernel/collections.ts";
-import type { Cache, KeyedOperations } from "../../../../src/index.ts";
+import type { Cache, KeyedOperations, OperationOptions } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must, SPARE_MS } from "../../workload/api/api-call.ts";
@@ -39,15 +39,11 @@ export function nowMs({ clock, sleptMs }: Session): number {
   return clock.now().monoMs + sleptMs;
 }
 
-export interface Limit {
-  readonly deadlineMs?: number;
-}
-
 /** Runs a call, and returns its result and time span. Whether it succeeds or fails, the call must meet its deadline. */
 export async function timed<Result>(
   session: Session,
   call: () => Promise<Result>,
-  { deadlineMs = Infinity }: Limit = {},
+  { deadlineMs = Infinity }: OperationOptions = {},
 ): Promise<[Result, Span]> {
   const fromMs = nowMs(session);
   const result = await call().finally(() => {

@@ -6,7 +6,7 @@ import type { CacheRecord } from "../../../../src/base/record.ts";
 import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { FakePrimary, outcomesOf } from "./fake-primary.ts";
 
 const STORIES = 8;
@@ -62,6 +62,4 @@ function clearLeads(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-export function checkEvictedLeadership(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => clearLeads(pick));
-}
+export const checkEvictedLeadership = repeating(STORIES, clearLeads);

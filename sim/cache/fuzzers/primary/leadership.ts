@@ -8,7 +8,7 @@ import { createRights } from "../../../../src/policies/primary/rights.ts";
 import { drawHistory, give, groupsOf, idsOf } from "../membership/member-parts.ts";
 import { keysOf } from "../harness/settings.ts";
 import type { RandomInt } from "../harness/random.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { FakeNode } from "./fake-node.ts";
 
 const SELF = "a";
@@ -66,6 +66,4 @@ function holdRights(pick: RandomInt): void {
   }
 }
 
-export function checkRightsToLead(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => holdRights(pick));
-}
+export const checkRightsToLead = repeating(STORIES, holdRights);

@@ -6,7 +6,7 @@ import { encodeStored } from "../../../../src/storage/store/stored-value.ts";
 import { FIVE } from "../harness/settings.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { TIMING } from "./fake-node.ts";
 import { FakePrimary, recordOf } from "./fake-primary.ts";
 import { Register, type Request } from "./register.ts";
@@ -88,6 +88,4 @@ function order(pick: RandomInt): void {
   }
 }
 
-export function checkOrderedWrites(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => order(pick));
-}
+export const checkOrderedWrites = repeating(STORIES, order);

@@ -7,7 +7,7 @@ import { firstConfiguration } from "../../../../src/base/configuration.ts";
 import { groupsOf, membersNamed } from "../membership/member-parts.ts";
 import { FIVE } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { type Sent, SIZES, TIMING } from "./fake-node.ts";
 import { CLIENT, FOLLOWS, FakePrimary } from "./fake-primary.ts";
 
@@ -175,6 +175,4 @@ function stream(pick: RandomInt): void {
   node.mustBeIdle();
 }
 
-export function checkStreamedWrites(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => stream(pick));
-}
+export const checkStreamedWrites = repeating(STORIES, stream);

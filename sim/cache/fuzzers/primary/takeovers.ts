@@ -9,7 +9,7 @@ import { counterAt, epochOf } from "../../../../src/policies/primary/epochs.ts";
 import { FIVE, KEY } from "../harness/settings.ts";
 import { replicasAmong } from "../harness/watched-links.ts";
 import { oneOf, type RandomInt, someOf } from "../harness/random.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { type Sent, SIZES } from "./fake-node.ts";
 import { type Asked, FakePrimary, recordOf } from "./fake-primary.ts";
 import { attempt, type TakeoverScene } from "./takeover-attempt.ts";
@@ -109,6 +109,4 @@ function takeOver(pick: RandomInt): void {
   }
 }
 
-export function checkTakeovers(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => takeOver(pick));
-}
+export const checkTakeovers = repeating(STORIES, takeOver);

@@ -13,6 +13,7 @@ import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustBe } from "../harness/checks.ts";
 import { drawRecord, drawSizes, MIXED_KEYS, RANKS } from "./drawn-records.ts";
+import { tapSent } from "../../adapter/tapped-network.ts";
 
 const REPAIR_MS = 100;
 /** Enough time for each of three nodes to compare with both others. */
@@ -24,10 +25,8 @@ export function checkEqualReplicas(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits("abd");
   const [sizes, isCramped] = [drawSizes(pick), pick(4) === 0];
   const asked: (string | null)[] = [];
-  const connect = (transport: Transport): Transport => ({
-    ...transport,
-    send: (to, frame) => (asked.push(messageTypeOf(frame)), transport.send(to, frame)),
-  });
+  const connect = (transport: Transport): Transport =>
+    tapSent(transport, (_to, frame) => asked.push(messageTypeOf(frame)));
   const options = {
     policy: { ...policy, background: ["repair" as const] },
     connect,

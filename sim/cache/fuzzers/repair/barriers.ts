@@ -13,7 +13,7 @@ import { amongFakePeers, type FakeOptions, SELF, type FakePeerStage } from "../h
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { recordOf } from "./fake-messages.ts";
 import { FakeWork, WORK_MS_MAX } from "./fake-work.ts";
-import { createLinkDelays, LATE_MS_MAX, type LinkDelays } from "./link-delays.ts";
+import { LATE_MS_MAX, LinkDelays } from "./link-delays.ts";
 
 const REPLICAS = ["b", "c"];
 /** A non-member node, which has in-flight work like any other. */
@@ -53,7 +53,7 @@ function drawOptions(pick: RandomInt): FakeOptions {
 export function checkPassedBarriers(pick: RandomInt): Promise<string | null> {
   return amongFakePeers(pick, drawOptions(pick), async (stage) => {
     const { kit } = stage;
-    const linkDelays = createLinkDelays(pick);
+    const linkDelays = new LinkDelays(pick);
     const work = new FakeWork(stage, linkDelays);
 
     function onDrop({ key, value, expireAtMs }: CacheRecord, settledMs: number): void {

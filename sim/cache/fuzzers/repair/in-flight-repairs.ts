@@ -6,6 +6,7 @@ import { keysOf, TTL_MS } from "../harness/settings.ts";
 import { inTimedCluster, SAFE_POLICIES } from "../harness/timed-cluster.ts";
 import { withKits } from "../harness/with-kits.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
+import { tapSent } from "../../adapter/tapped-network.ts";
 
 const REPAIRS: ReadonlySet<string | null> = new Set(["tree", "fetch", "pull"]);
 /** Enough time for each node to compare its records with both others. */
@@ -18,16 +19,13 @@ const REPAIRED_MS = 2500;
 export function checkCountedRepairs(pick: RandomInt): Promise<string | null> {
   const [policy, kits] = withKits(oneOf(pick, SAFE_POLICIES));
   let uncounted: string | null = null;
-  const connect = (transport: Transport, clock: Clock): Transport => ({
-    ...transport,
-    send(to, frame) {
+  const connect = (transport: Transport, clock: Clock): Transport =>
+    tapSent(transport, (to, frame) => {
       const [kit, type] = [kits.findLast(({ self }) => self === transport.self), messageTypeOf(frame)];
       if (kit !== undefined && REPAIRS.has(type) && kit.underWay.oldestMs() > clock.now().monoMs) {
         uncounted ??= `${kit.self} sent ${to} a ${type}, and told of nothing under way`;
       }
-      transport.send(to, frame);
-    },
-  });
+    });
   const options = { policy, connect, limits: { hintsMax: 1 } };
   return inTimedCluster(pick, options, async ({ caches: [cache], network, pass, restart }) => {
     network.cut(["c"], ["a", "b"]);

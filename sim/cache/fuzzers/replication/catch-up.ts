@@ -2,19 +2,15 @@
  * A node that restarted empty may vote exactly when it has copied the records of enough peers. Each of those must have been able
  * to vote, and their incarnations must have been alive at the same time.
  */
-import { createAtom } from "@phyxius/atom";
 import type { Clock } from "@phyxius/clock";
 import { NO_VOTES, type Votes } from "../../../../src/base/votes.ts";
 import { type Configuration, nodesOf } from "../../../../src/base/configuration.ts";
-import { createIncarnations } from "../../../../src/replication/membership/incarnations.ts";
-import { createMembership } from "../../../../src/replication/membership/membership.ts";
-import { createCatchUp } from "../../../../src/replication/quorum/catch-up.ts";
-import { createInitialState, type Pulled } from "../../../../src/base/state.ts";
+import type { Pulled } from "../../../../src/base/state.ts";
 import { keysOf } from "../harness/settings.ts";
 import { oneOf, shuffled, type RandomInt } from "../harness/random.ts";
 import { mustMatch } from "../harness/checks.ts";
 import { CatchUpModel, SELF } from "./catch-up-model.ts";
-import { Steps } from "../../../../src/base/steps.ts";
+import { createParts, membersNamed } from "../membership/member-parts.ts";
 
 const PEERS = ["b", "c", "d", "e", "f"];
 const KEYS = keysOf(4);
@@ -22,29 +18,16 @@ const STEPS = 16;
 
 function drawConfiguration(pick: RandomInt, epoch: number, replication: number): Configuration {
   const draw = () =>
-    [...shuffled(pick, PEERS), ...(pick(5) > 0 ? [SELF] : [])]
-      .slice(-replication - pick(3))
-      .toSorted()
-      .map((id) => ({ id, zone: null }));
+    membersNamed([...shuffled(pick, PEERS), ...(pick(5) > 0 ? [SELF] : [])].slice(-replication - pick(3)));
   return { epoch, members: draw(), previous: pick(3) === 0 ? draw() : null };
 }
 
 function createScene(pick: RandomInt, clock: Clock, replication: number, configuration: Configuration) {
   // Sometimes choose a random quorum size, because a policy's write quorum need not be a majority.
   const needed = replication > 1 && pick(3) === 0 ? 1 + pick(replication - 1) : undefined;
-  const first = { incarnation: 2, mustCatchUp: true, replication, configuration };
-  const state = createAtom(createInitialState(SELF, PEERS, first), clock);
-  const membership = createMembership({
-    self: SELF,
-    peers: PEERS,
-    state,
-    replication,
-    hasFixedOwners: true,
-    steps: new Steps(clock, Infinity),
-  });
-  const incarnations = createIncarnations(state, new Set([SELF, ...PEERS]));
-  const catchUp = createCatchUp(SELF, state, membership, incarnations, needed);
-  return { pick, state, membership, incarnations, catchUp, gifts: new CatchUpModel(membership, needed) };
+  const options = { self: SELF, peers: PEERS, configuration, replication, catchUpPeers: needed };
+  const parts = createParts(clock, { ...options, mustCatchUp: true });
+  return { ...parts, pick, gifts: new CatchUpModel(parts.membership, needed) };
 }
 
 type Scene = ReturnType<typeof createScene>;

@@ -6,7 +6,7 @@ import { TICK_MS } from "../../../../src/storage/ttl/ttl-clock.ts";
 import type { Message } from "../../../../src/base/messages.ts";
 import { drawMessage } from "../components/drawn-messages.ts";
 import { must } from "../../workload/api/api-call.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 import { mustBe } from "../harness/checks.ts";
 import { createEnd, type LinkEnd, INCARNATION, MILLION } from "./link-end.ts";
 import { recordOf } from "../repair/fake-messages.ts";
@@ -23,9 +23,9 @@ interface Side extends LinkEnd {
   readonly rate: number;
 }
 
-export function checkTimeConversion(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => tryClocks(pick, oneOf(pick, [0, 1000, 50_000])));
-}
+export const checkTimeConversion = repeating(STORIES, (pick) =>
+  tryClocks(pick, oneOf(pick, [0, 1000, 50_000])),
+);
 
 function tryClocks(pick: RandomInt, ppm: number): void {
   const drift = ppm / MILLION;

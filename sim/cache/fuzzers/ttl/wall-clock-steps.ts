@@ -10,7 +10,7 @@ import { START_MS } from "../harness/virtual-time.ts";
 import { keysOf } from "../harness/settings.ts";
 import { recordOf } from "../repair/fake-messages.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
-import { playTimes } from "../harness/stories.ts";
+import { repeating } from "../harness/stories.ts";
 
 const KEYS = keysOf(3);
 const STEPS = 60;
@@ -33,9 +33,7 @@ function createWall() {
   return wall;
 }
 
-export function checkWallClockSteps(pick: RandomInt): string | null {
-  return playTimes(STORIES, () => tryEnds(pick) ?? tryWatches(pick));
-}
+export const checkWallClockSteps = repeating(STORIES, (pick) => tryEnds(pick) ?? tryWatches(pick));
 
 /** A record and its expected expiry according to the current wall clock. */
 interface Kept {

@@ -58,7 +58,7 @@ async function useReserve(pick: RandomInt, trail: string[]): Promise<void> {
 }
 
 async function useNote(pick: RandomInt, trail: string[]): Promise<void> {
-  const machine = new FaultyComputer(new FileTree(() => 0));
+  const machine = new FaultyComputer();
   const { computer } = machine;
   const noPath = oneOf(pick, ["", undefined, 1]) as string;
   const { error } = await endOf((async () => createDiskOn(computer, noPath, 1))());

@@ -4,7 +4,6 @@ import type { Computer } from "../../../../src/storage/wal/file-system.ts";
 import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.ts";
 import { NO_HOOKS } from "../../../../src/base/hooks.ts";
 import { type Cache, createCache, DiskError } from "../../../../src/index.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, FOREVER_MS, must } from "../../workload/api/api-call.ts";
 import { oneOf, type RandomInt } from "../harness/random.ts";
 import { mustBeInvalid } from "../harness/checks.ts";
@@ -20,7 +19,7 @@ const TEXT = "\u00e9\u{1f600}\u2028\ufeff\r\n";
 type Open = (computer: Computer) => Cache;
 
 export async function checkExportFaults(pick: RandomInt, clock: Clock): Promise<string | null> {
-  const machine = new FaultyComputer(new FileTree(() => 0));
+  const machine = new FaultyComputer();
   const started: Cache[] = [];
   const open: Open = (computer) => {
     const sizes = { snapshotBytesPerPart: 20 + pick(200) };

@@ -4,7 +4,7 @@
  */
 import { posix } from "node:path";
 import type { Computer, OpenFile } from "../../../../src/storage/wal/file-system.ts";
-import type { FileTree } from "../../../engine/world/disks/file-tree.ts";
+import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { createSimulatedComputer, type SimulatedComputer } from "../../adapter/simulated-computer.ts";
 
 export const DISK_FULL_CODES = ["ENOSPC", "EDQUOT", "EFBIG"];
@@ -48,7 +48,7 @@ export class FaultyComputer {
   private readonly unsynced = new Set<string>();
 
   /** @param takeRoom throws if the disk has no space for this many more bytes */
-  constructor(files: FileTree, takeRoom: (bytes: number) => void = () => {}) {
+  constructor(files = new FileTree(() => 0), takeRoom: (bytes: number) => void = () => {}) {
     const faultless = createSimulatedComputer({ files, sync: async () => {}, takeRoom });
     const watched: Computer = {
       ...faultless,

@@ -4,7 +4,7 @@
  */
 import { createDiskOn, type FileDisk } from "../../../../src/storage/wal/file-disk.ts";
 import { FileTree } from "../../../engine/world/disks/file-tree.ts";
-import { createSimulatedComputer, type SimulatedComputer } from "../../adapter/simulated-computer.ts";
+import { type SimulatedComputer, computerOf } from "../../adapter/simulated-computer.ts";
 import { endOf, must, problemOf } from "../../workload/api/api-call.ts";
 import { intercepted, systemError } from "./faulty-computer.ts";
 import { runStories } from "../harness/stories.ts";
@@ -27,8 +27,7 @@ interface Folder {
 export function checkFolderOwners(pick: RandomInt): Promise<string | null> {
   return runStories("two folders with journals", 1, async (trail) => {
     const files = new FileTree(() => 0);
-    const start = (): SimulatedComputer =>
-      createSimulatedComputer({ files, sync: async () => {}, takeRoom() {} });
+    const start = (): SimulatedComputer => computerOf(files);
     const processes = [start(), start()];
     const [one, other] = ["/one", "/other"].map((path): Folder => ({ path, text: "", owner: null }));
     const folders = [one, other] as [Folder, Folder];

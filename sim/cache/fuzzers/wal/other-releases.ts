@@ -11,7 +11,6 @@ import { createSnapshotFiles } from "../../../../src/storage/wal/snapshot-file.t
 import { lineOf, readSnapshot } from "../../../../src/storage/wal/snapshot-format.ts";
 import { DiskError, InvalidArgumentError } from "../../../../src/index.ts";
 import { checksumOf } from "../../../../src/wire/checksum.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { computerOf } from "../../adapter/simulated-computer.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { FakeDisk } from "../harness/fake-disk.ts";
@@ -40,7 +39,7 @@ const REFUSALS = ["EACCES", "EPERM", "EROFS", "EBUSY", "EMFILE", "ENFILE"];
 
 export function checkOtherReleases(pick: RandomInt): Promise<string | null> {
   return runStories("a node with files of others", 1, async (trail) => {
-    const computer = computerOf(new FileTree(() => 0));
+    const computer = computerOf();
     await readVersions(pick, trail);
     await readFirstRelease(trail);
     await importHeads(pick, computer, trail);

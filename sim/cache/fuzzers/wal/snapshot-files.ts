@@ -10,7 +10,6 @@ import {
   writeSnapshot,
 } from "../../../../src/storage/wal/snapshot-format.ts";
 import { DiskError, StoppedError } from "../../../../src/index.ts";
-import { FileTree } from "../../../engine/world/disks/file-tree.ts";
 import { endOf, must } from "../../workload/api/api-call.ts";
 import { mustBe, mustBeInvalid } from "../harness/checks.ts";
 import { intercepted, systemError, FaultyComputer } from "./faulty-computer.ts";
@@ -68,7 +67,7 @@ export function checkSnapshotFiles(pick: RandomInt): Promise<string | null> {
 }
 
 function createStory(pick: RandomInt, trail: string[]): Story {
-  const machine = new FaultyComputer(new FileTree(() => 0));
+  const machine = new FaultyComputer();
   let lastCall = "";
   const isPipe = pick(3) === 0;
   const computer: Computer = {

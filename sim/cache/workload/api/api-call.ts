@@ -69,8 +69,6 @@ export interface ApiCall {
   readonly left: () => { readonly deadlineMs: number };
 }
 
-export type FuzzCall = Pick<ApiCall, "clock" | "id" | "number" | "left">;
-
 const WRONG = "wrong answer: ";
 
 export function must(isRight: boolean, problem: string): void {

@@ -1,7 +1,7 @@
 /** API operations whose results are checked by an invariant after the run. */
 import type { Cache } from "../../../../src/index.ts";
 import { type ApiCall, API_NAMESPACE, FOREVER_MS } from "./api-call.ts";
-import { createOutsideCopies, type OutsideCopies } from "./outside-copies.ts";
+import { OutsideCopies } from "./outside-copies.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 
 /** Reads a key through the near cache. The `near-copies` invariant checks the value. */
@@ -24,5 +24,5 @@ export function increment({ cache, key, left }: ApiCall): Promise<number> {
 const copies = new WeakMap<Cache, OutsideCopies>();
 
 export function copiesOf({ cache, clock }: Pick<ApiCall, "cache" | "clock">): OutsideCopies {
-  return memoized(copies, cache, () => createOutsideCopies(cache, clock));
+  return memoized(copies, cache, () => new OutsideCopies(cache, clock));
 }

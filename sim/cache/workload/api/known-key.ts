@@ -1,6 +1,6 @@
 /** The key of an operation sequence. Only one client uses it, so its expected state is always known. */
-import { type Clock, ms } from "@phyxius/clock";
-import type { Cache, Lookup, Namespace } from "../../../../src/index.ts";
+import { ms } from "@phyxius/clock";
+import type { Lookup, Namespace } from "../../../../src/index.ts";
 import { type ApiCall, SPARE_MS } from "./api-call.ts";
 import type { lookUpOrLoad } from "./load-methods.ts";
 
@@ -28,15 +28,11 @@ export interface Expected {
   readonly hasVersion?: boolean;
 }
 
-export interface Sequence {
-  readonly cache: Cache;
-  readonly clock: Clock;
+export interface Sequence extends Pick<ApiCall, "cache" | "clock" | "left" | "internalCheck"> {
   readonly namespace: string;
   /** One of several handles to the same namespace. Each must see the changes made through the others. */
   readonly part: Namespace;
   readonly tag: string;
-  readonly left: ApiCall["left"];
-  readonly internalCheck: ApiCall["internalCheck"];
   readonly pick: (count: number) => number;
   readonly expected: Expected;
   /** Every version of the key that the client has seen so far. */

@@ -14,74 +14,69 @@ export interface Heard {
   isAll: boolean;
 }
 
-export interface OutsideCopies {
-  read(key: string, options: OperationOptions): Promise<string | null>;
-  /** Whether every node reports changes yet. The first call starts the subscription. */
-  isFollowing(): Promise<boolean>;
-  hear(namespace: string): Heard;
+export class OutsideCopies {
   /** The monotonic time at which the program last received a notification. */
-  readonly heardMs: number;
-}
-
-export function createOutsideCopies(cache: Cache, clock: Clock): OutsideCopies {
-  const kept = new Map<string, Promise<string | null>>();
-  const listeners = new Map<string, Heard>();
-  let begunMs: number | null = null;
+  heardMs = 0;
+  private readonly cache: Cache;
+  private readonly clock: Clock;
+  private readonly kept = new Map<string, Promise<string | null>>();
+  private readonly listeners = new Map<string, Heard>();
+  private begunMs: number | null = null;
   /** Whether the subscription is active. No copies are kept until then. */
-  let hasBegun = false;
-  let heardMs = 0;
+  private hasBegun = false;
 
-  function onChange(change: KeyChange | null): void {
-    heardMs = clock.now().monoMs;
-    if (change === null) {
-      kept.clear();
-      for (const heard of listeners.values()) heard.isAll = true;
-    } else if (change.namespace === undefined) kept.delete(change.key);
-    else listeners.get(change.namespace)?.changes.push(change);
+  constructor(cache: Cache, clock: Clock) {
+    this.cache = cache;
+    this.clock = clock;
   }
 
-  async function follow(): Promise<void> {
-    await cache.followChanges(onChange);
-    hasBegun = true;
+  async read(key: string, options: OperationOptions): Promise<string | null> {
+    if (!(await this.isFollowing())) return this.ask(key, options);
+    const known = this.kept.get(key);
+    if (known !== undefined) return known;
+    const reading = this.ask(key, options);
+    this.kept.set(key, reading);
+    reading.catch(() => {
+      if (this.kept.get(key) === reading) this.kept.delete(key);
+    });
+    return reading;
   }
 
-  async function isFollowing(): Promise<boolean> {
-    if (begunMs === null) {
-      begunMs = clock.now().monoMs;
-      void follow();
+  /** Whether every node reports changes yet. The first call starts the subscription. */
+  async isFollowing(): Promise<boolean> {
+    if (this.begunMs === null) {
+      this.begunMs = this.clock.now().monoMs;
+      void this.follow();
     }
-    if (hasBegun || clock.now().monoMs - begunMs <= SILENCE_MS + LATE_MS) return hasBegun;
+    if (this.hasBegun || this.clock.now().monoMs - this.begunMs <= SILENCE_MS + LATE_MS) return this.hasBegun;
     // If this machine was paused, let it first process the messages that it missed.
-    await clock.sleep(ms(LATE_MS));
-    must(hasBegun, `a program that begins to follow changes waited for more than ${SILENCE_MS} ms`);
+    await this.clock.sleep(ms(LATE_MS));
+    must(this.hasBegun, `a program that begins to follow changes waited for more than ${SILENCE_MS} ms`);
     return true;
   }
 
-  async function ask(key: string, options: OperationOptions): Promise<string | null> {
-    // Use `cache.read`, because it bypasses the node's near cache, which could add staleness of its own.
-    return (await cache.read<string>(key, options)).value ?? null;
+  hear(namespace: string): Heard {
+    const heard: Heard = { changes: [], isAll: false };
+    this.listeners.set(namespace, heard);
+    return heard;
   }
 
-  return {
-    isFollowing,
-    get heardMs() {
-      return heardMs;
-    },
-    hear(namespace) {
-      const heard: Heard = { changes: [], isAll: false };
-      listeners.set(namespace, heard);
-      return heard;
-    },
-    async read(key, options) {
-      if (!(await isFollowing())) return ask(key, options);
-      const known = kept.get(key);
-      if (known !== undefined) return known;
-      const reading = ask(key, options);
-      kept.set(key, reading);
-      reading.catch(() => {
-        if (kept.get(key) === reading) kept.delete(key);
-      });
-      return reading;
-    },
-  };
+  private async follow(): Promise<void> {
+    await this.cache.followChanges((change) => this.onChange(change));
+    this.hasBegun = true;
+  }
+
+  private onChange(change: KeyChange | null): void {
+    this.heardMs = this.clock.now().monoMs;
+    if (change === null) {
+      this.kept.clear();
+      for (const heard of this.listeners.values()) heard.isAll = true;
+    } else if (change.namespace === undefined) this.kept.delete(change.key);
+    else this.listeners.get(change.namespace)?.changes.push(change);
+  }
+
+  private async ask(key: string, options: OperationOptions): Promise<string | null> {
+    // Use `cache.read`, because it bypasses the node's near cache, which could add staleness of its own.
+    return (await this.cache.read<string>(key, options)).value ?? null;
+  }
 }
