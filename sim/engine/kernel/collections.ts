@@ -24,6 +24,13 @@ export function countEach<Item>(items: Iterable<Item>): Map<Item, number> {
   return counts;
 }
 
+/** Returns the items and all that `nextOf` leads to from them, in breadth-first order. */
+export function reachableFrom<Item>(items: Iterable<Item>, nextOf: (item: Item) => Iterable<Item>): Item[] {
+  const reached = new Set(items);
+  for (const item of reached) for (const next of nextOf(item)) reached.add(next);
+  return [...reached];
+}
+
 export function sumOf<Item>(items: readonly Item[], amountOf: (item: Item) => number): number {
   return items.reduce((sum, item) => sum + amountOf(item), 0);
 }

@@ -5,6 +5,7 @@ import { groupBy } from "../../engine/kernel/collections.ts";
 import { shortened } from "../../engine/text/shortened.ts";
 import { HIDDEN_BY, howToUse, NEEDS } from "../backends/needs.ts";
 import { lastWordsOf } from "../machine-file/last-words.ts";
+import { sortedBy } from "../workloads/ranking.ts";
 import { variablesOf } from "./draft.ts";
 import { MISSING_TABLE } from "./kinds.ts";
 import { runsOnCache, runsOnPglite } from "./machines.ts";
@@ -13,7 +14,6 @@ import type { Api } from "./observe/explore-api.ts";
 import { KEY_PAIR_VARIABLE, placeholder } from "./placeholders.ts";
 import { readManifest } from "./project/manifest.ts";
 import { basename } from "../nodejs/host/paths.ts";
-import { sortedBy } from "./ranking.ts";
 
 const ERRORS_MAX = 3;
 const ERROR_LENGTH_MAX = 250;
@@ -116,7 +116,7 @@ export function* notesOn(booted: Boot<Api>): Generator<string> {
     yield `the service logged an error while it was explored: ${error} (${route})`;
   if (met(429))
     yield "a rate limit answered 429, even to a different client address: if the search hits it too often, raise the limit with --env";
-  if (readManifest(working.apps[0].folder).hasSupertest)
+  if (readManifest(working.apps[0].folder).devDependencies.includes("supertest"))
     yield "if you have supertest files, their requests can be searched too: cache-sim record -- npm test";
   if (result.count === 0) yield "no route was found: list them in routes()";
 }

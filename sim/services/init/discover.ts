@@ -1,5 +1,6 @@
 /** Repeatedly boots the draft configuration and corrects it, until a boot reveals nothing new. */
 import { isDeepStrictEqual } from "node:util";
+import { sortedBy } from "../workloads/ranking.ts";
 import { SET_UP_PATHS } from "../workloads/request-names.ts";
 import { type Answered, createExplorer } from "./explorer.ts";
 import { amend } from "./amend.ts";
@@ -13,7 +14,6 @@ import { createExploringBudget } from "./observe/exploring-budget.ts";
 import { withBodyReads } from "./observe/body-reads.ts";
 import { type Boot, boot, type BootInputs, troubleOf } from "./observe/boot.ts";
 import type { Api } from "./observe/explore-api.ts";
-import { sortedBy } from "./ranking.ts";
 import { wantedBy } from "./variable-rules.ts";
 import { basename } from "../nodejs/host/paths.ts";
 

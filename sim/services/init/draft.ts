@@ -1,7 +1,7 @@
 /** The draft is `init`'s current model of the user's system. It is built from the project's files and corrected after each boot. */
 import { statSync } from "node:fs";
 import { tryOr } from "../../engine/kernel/try-or.ts";
-import { readEnvFile } from "../../engine/files/env-file.ts";
+import { readEnvFile, readUserText } from "../../engine/files/env-file.ts";
 import { filterFields } from "../workloads/openapi/json.ts";
 import type { Question } from "./questions.ts";
 import { relative } from "../nodejs/host/paths.ts";
@@ -136,6 +136,9 @@ export const isFixed = ({ fixed = {}, computed = [] }: App, name: string): boole
 export function isFile(path: string): boolean {
   return tryOr(() => statSync(path).isFile(), false);
 }
+
+export const textAt = (path: string): string | undefined =>
+  isFile(path) ? readUserText(path, path) : undefined;
 
 /** Returns `path` relative to `root`, in the form that machine files use: `./src/server.ts`. */
 export function pathFrom(root: string, path: string): string {

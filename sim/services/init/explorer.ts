@@ -131,7 +131,6 @@ export async function createExplorer(draft: Draft, inputs: BootInputs, answered:
         isGiven: recording === undefined,
         file,
         machine: name,
-        port,
         env,
         load,
         user,

@@ -4,6 +4,7 @@ import { ignoredAmong } from "../../engine/files/git-ignore.ts";
 import { type Writes, writesOf } from "../machine-file/tested/writes.ts";
 import { readFiles } from "../nodejs/files/inputs.ts";
 import { basename, dirname, isOfSimulator, join, relative, resolve } from "../nodejs/host/paths.ts";
+import { noteOf } from "../workloads/generated-workload.ts";
 import { secretsFileOf } from "./code-text.ts";
 import { isFile } from "./draft.ts";
 import { type Proof, prove } from "./prove.ts";
@@ -31,9 +32,7 @@ export async function needsOfNewCheckout(file: string, text: string, proof: Proo
       shortList(values.map((path) => relative(root, path))),
     ),
     ...(text.includes(secrets) ? [`${secrets.slice(2)}, which the machine file reads`] : []),
-    ...(ignored.length === 0
-      ? []
-      : [`possibly these files, which were read here and which git ignores: ${shortList(ignored)}`]),
+    ...noteOf("possibly these files, which were read here and which git ignores", ignored),
   ];
 }
 

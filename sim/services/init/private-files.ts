@@ -1,10 +1,10 @@
 /** Stores secrets and recorded values next to the machine file, in a folder that git ignores. */
-import { parseEnvFile, readUserText } from "../../engine/files/env-file.ts";
+import { parseEnvFile } from "../../engine/files/env-file.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { join } from "../nodejs/host/paths.ts";
 import { valuesFileOf } from "../workloads/recorded/script/values-file.ts";
 import { secretsFileOf } from "./code-text.ts";
-import { InitError, isFile, type Variables } from "./draft.ts";
+import { InitError, textAt, type Variables } from "./draft.ts";
 
 function writePrivate(path: string, text: string): void {
   writeSourceWhole(join(path, "../.gitignore"), "*\n");
@@ -17,8 +17,7 @@ export const keepRecordedValues = (path: string, values: string): void =>
 
 /** Reads the secrets stored for the machine file `file`, which is relative to `root`. */
 export function keptSecrets(root: string, file: string): Variables {
-  const path = join(root, secretsFileOf(file));
-  return isFile(path) ? parseEnvFile(Buffer.from(readUserText(path, path))) : {};
+  return parseEnvFile(Buffer.from(textAt(join(root, secretsFileOf(file))) ?? ""));
 }
 
 /** Adds `secrets` to those already stored for the machine file `file`, which is relative to `root`. */

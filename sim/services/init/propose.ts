@@ -1,6 +1,5 @@
 /** Explores a project, starting from its machine file if it has one, and returns the file's proposed text without writing it. */
 import { readdirSync } from "node:fs";
-import { readUserText } from "../../engine/files/env-file.ts";
 import { SystemFileError } from "../../engine/registry/custom/own-system.ts";
 import { givenSecrets } from "../../engine/text/secrets.ts";
 import { forgetOwnCode } from "../nodejs/program/module-code.ts";
@@ -12,7 +11,7 @@ import { isWriteKind } from "../workloads/request-names.ts";
 import type * as Readers from "../workloads/recorded/read-script.ts";
 import { stemOf } from "./code-text.ts";
 import { discover, type Discovery } from "./discover.ts";
-import { type Draft, InitError, isFile, startVariables, type Variables } from "./draft.ts";
+import { type Draft, InitError, isFile, startVariables, textAt, type Variables } from "./draft.ts";
 import { type Change, loginCodeOf, merge } from "./existing/merge.ts";
 import { type Existing, readExisting } from "./existing/read-existing.ts";
 import { withStubMark } from "./existing/stub.ts";
@@ -220,7 +219,7 @@ async function withRecording(
   );
   for (const note of notes) draft.notes.add(`${from}: ${note}`);
   const stem = stemOf(machineFileName);
-  const isTaken = (path: string): boolean => isFile(path) && readUserText(path, path) !== text;
+  const isTaken = (path: string): boolean => (textAt(path) ?? text) !== text;
   let file = `${stem}.requests.yaml`;
   for (let count = 2; isTaken(join(draft.root, file)); count++) file = `${stem}.requests-${count}.yaml`;
   const { login } = api;

@@ -1,14 +1,10 @@
 /** Reads an existing machine file's recording settings and entry point by parsing the file, without running it. */
-import { readUserText } from "../../engine/files/env-file.ts";
 import { quoted } from "../init/code-text.ts";
-import { isFile } from "../init/draft.ts";
+import { isFile, textAt } from "../init/draft.ts";
 import { rewrite } from "../init/existing/rewrite.ts";
 import { Source } from "../init/existing/source.ts";
 import { join, resolve } from "../nodejs/host/paths.ts";
 import { folderOf, TESTS } from "./recording.ts";
-
-export const textAt = (path: string): string | undefined =>
-  isFile(path) ? readUserText(path, path) : undefined;
 
 export const isRecorded = (root: string, file: string): boolean =>
   textAt(join(root, file))?.includes(`${folderOf(file)}/`) === true;

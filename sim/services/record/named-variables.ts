@@ -1,5 +1,6 @@
 /** Finds the environment variables that a process may read, from the code and the configuration files that it has loaded. */
 import { readFileSync, statSync } from "node:fs";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import type { SeenProcess } from "./processes.ts";
 
 const BYTES_MAX = { code: 64_000_000, configuration: 256_000 };
@@ -15,13 +16,11 @@ const OWN_PREFIX = /(?<=["'`^])[A-Z]\w*_(?=["'`/]|\$\{)/g;
 const OWN_SUFFIX = /(?<=["'}])_[A-Z]\w*(?=["'`])/g;
 
 function textOf(path: string, bytesMax: number): string {
-  try {
-    const stats = statSync(path);
-    return stats.isFile() && stats.size <= bytesMax ? readFileSync(path, "latin1") : "";
-  } catch {
-    // A temporary file may have been deleted by now.
-    return "";
-  }
+  // A temporary file may have been deleted by now.
+  const stats = tryOr(() => statSync(path), undefined);
+  return stats?.isFile() === true && stats.size <= bytesMax
+    ? tryOr(() => readFileSync(path, "latin1"), "")
+    : "";
 }
 
 /** Returns a function that checks whether these processes' code or configuration mentions a variable name. */

@@ -2,12 +2,14 @@
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { fileURLToPath } from "node:url";
-import { groupBy } from "../../engine/kernel/collections.ts";
+import { groupBy, reachableFrom } from "../../engine/kernel/collections.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import { isFile, pathFrom, type Variables } from "../init/draft.ts";
-import { type Rank, sortedBy } from "../init/ranking.ts";
 import { isAbsolute, isInside, resolve, simulatedPath } from "../nodejs/host/paths.ts";
 import { isLoopback } from "../nodejs/net/addressing.ts";
 import { parseNodeOptions } from "../nodejs/program/node-options.ts";
+import { filterFields } from "../workloads/openapi/json.ts";
+import { type Rank, sortedBy } from "../workloads/ranking.ts";
 import { type Launch, SESSION } from "./events.ts";
 import { variablesNamedBy } from "./named-variables.ts";
 import type { SeenProcess, Served } from "./processes.ts";
@@ -95,24 +97,17 @@ export function choosePrograms(all: readonly SeenProcess[]): Starts[] {
     ...peersOf(starts).filter(isStore).map(serverKey),
     ...writtenBy(starts),
   ];
-  const chosen = new Set([main]);
-  for (const known of chosen)
-    for (const other of lasting)
-      if (calls(known, other) || stateOf(other).some((each) => stateOf(known).includes(each)))
-        chosen.add(other);
-  return [...chosen];
+  return reachableFrom([main], (known) =>
+    lasting.filter(
+      (other) => calls(known, other) || stateOf(other).some((each) => stateOf(known).includes(each)),
+    ),
+  );
 }
 
 /** Resolves an entry to its file: `node dist/main` and `node .` omit the file name, and tsx accepts `main.js` for `main.ts`. */
 function fileOf(entry: string): string {
-  try {
-    return (
-      [...ENDINGS.map((ending) => entry + ending), entry.replace(/js$/, "ts")].find(isFile) ??
-      createRequire(entry).resolve(entry)
-    );
-  } catch {
-    return entry;
-  }
+  const candidates = [...ENDINGS.map((ending) => entry + ending), entry.replace(/js$/, "ts")];
+  return candidates.find(isFile) ?? tryOr(() => createRequire(entry).resolve(entry), entry);
 }
 
 function nodeOptionsOf({ nodeOptions, execArgv, cwd }: Launch): string {
@@ -190,14 +185,8 @@ export function withoutCompiler(seen: SeenProcess): SeenProcess {
 
 /** Replaces `next dev` with `next start`, which serves the same app. The dev server also compiles, and needs its parent's settings. */
 function builtNext(program: RecordedProgram, starts: Starts): RecordedProgram {
-  const own = Object.entries(program.variables).filter(
-    ([name]) => !/^(?:_*NEXT_(?!PUBLIC)|TURBOPACK|NODE_ENV)/.test(name),
-  );
+  const isOfDevServer = (name: string): boolean => /^(?:_*NEXT_(?!PUBLIC)|TURBOPACK|NODE_ENV)/.test(name);
+  const variables = filterFields(program.variables, (_, name) => !isOfDevServer(name));
   const port = servedBy(starts).at(-1)?.port ?? program.ports[0];
-  return {
-    ...program,
-    entry: "next",
-    args: ["start", "--port", String(port)],
-    variables: Object.fromEntries(own),
-  };
+  return { ...program, entry: "next", args: ["start", "--port", String(port)], variables };
 }

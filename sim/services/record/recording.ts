@@ -5,6 +5,7 @@
  */
 // oxlint-disable-next-line no-restricted-imports -- A recording must keep its secrets, and is no output.
 import { copyFileSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 import { stemOf } from "../init/code-text.ts";
 import { InitError, pathFrom } from "../init/draft.ts";
 import { hostPath, join } from "../nodejs/host/paths.ts";
@@ -22,7 +23,7 @@ import {
 } from "./programs.ts";
 import type { RecordedCall } from "./providers/watch-calls.ts";
 import { type Copy, copyNameOf, type Session } from "./session.ts";
-import { takeStateFiles } from "./state-files.ts";
+import { type StateFiles, takeStateFiles } from "./state-files.ts";
 import { distinctPeers, isStore, storeKey } from "../databases/live/peer.ts";
 import type { Target } from "../init/addresses.ts";
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
@@ -32,7 +33,7 @@ const RECORDING = "recording.json";
 export const TESTS = "tests.json";
 export const FILES = "files.json";
 
-export interface Recording {
+export interface Recording extends StateFiles {
   readonly version: typeof VERSION;
   readonly command: readonly string[];
   /** Set only if the command ran tests. Their requests are stored separately, in `tests.json`. */
@@ -48,12 +49,9 @@ export interface Recording {
   readonly programs: readonly [RecordedProgram, ...RecordedProgram[]];
   readonly port: number;
   readonly copies: readonly Copy[];
-  /** Maps each state file's path to its saved copy, or to null if it did not exist. See `ServiceProgram.files`. */
-  readonly files: Readonly<Record<string, string | null>>;
   readonly code: readonly string[];
   readonly requests: readonly RecordedRequest[];
   readonly calls: readonly RecordedCall[];
-  readonly notes: readonly string[];
 }
 
 /** Returns the recording folder's path, as it is written in the machine file. */
@@ -65,10 +63,11 @@ export function readRecording(root: string, file: string): Recording | undefined
   // Recover the old folder if `saveRecording` was killed between its two renames.
   if (!existsSync(folder) && existsSync(`${folder}.old`)) renameSync(`${folder}.old`, folder);
   if (!existsSync(`${folder}/${RECORDING}`)) return undefined;
-  try {
-    const recording = JSON.parse(readFileSync(`${folder}/${RECORDING}`, "utf8")) as Recording;
-    if (recording.version === VERSION) return recording;
-  } catch {}
+  const recording = tryOr(
+    () => JSON.parse(readFileSync(`${folder}/${RECORDING}`, "utf8")) as Recording,
+    null,
+  );
+  if (recording?.version === VERSION) return recording;
   throw new InitError(`${folderOf(file)} is damaged, or from a newer cache-sim: delete it, and record again`);
 }
 

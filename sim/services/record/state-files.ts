@@ -15,7 +15,7 @@ import type { SeenProcess } from "./processes.ts";
 export interface StateFiles {
   /** Maps each state file's path to its saved copy, or to null if it did not exist. See `ServiceProgram.files`. */
   readonly files: Readonly<Record<string, string | null>>;
-  /** Notes for the user that list the files which could not be copied. */
+  /** Notes for the user, such as the files that could not be copied. */
   readonly notes: readonly string[];
 }
 

@@ -1,7 +1,7 @@
 /** Writes a recording's files for git: the machine file, the request file and the provider file. Manual edits are preserved. */
 import { writeSourceWhole } from "../../engine/files/write-file.ts";
 import { SECRETS, secretsFileOf, stemOf } from "../init/code-text.ts";
-import { isFile, type Variables } from "../init/draft.ts";
+import { isFile, textAt, type Variables } from "../init/draft.ts";
 import { type Change, merge } from "../init/existing/merge.ts";
 import { rewrite } from "../init/existing/rewrite.ts";
 import { envFileText, keepRecordedValues, keepSecrets, keptSecrets } from "../init/private-files.ts";
@@ -15,7 +15,7 @@ import { readSources } from "../workloads/recorded/script/project-sources.ts";
 import { parseScript } from "../workloads/recorded/script/script-file.ts";
 import { readValues, valuesText } from "../workloads/recorded/script/values-file.ts";
 import { type Added, type YamlVersions, withMoreCalls, withMoreRequests } from "./additions.ts";
-import { isRecorded, recordedIn, textAt } from "./existing-file.ts";
+import { isRecorded, recordedIn } from "./existing-file.ts";
 import { machineTextOf } from "./machine-text.ts";
 import { providerFileOf } from "./providers/provider-file.ts";
 import { folderOf, type Recording } from "./recording.ts";

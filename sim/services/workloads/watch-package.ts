@@ -13,18 +13,19 @@ export interface Watch {
 
 export function onCall(
   owner: unknown,
-  method: string,
+  methods: string | readonly string[],
   listener: (self: never, ...args: never[]) => void,
 ): void {
-  wrapMethod<(...args: never[]) => unknown>(
-    owner as object,
-    method,
-    (original) =>
-      function (this: never, ...args) {
-        listener(this, ...args);
-        return original.apply(this, args);
-      },
-  );
+  for (const method of [methods].flat())
+    wrapMethod<(...args: never[]) => unknown>(
+      owner as object,
+      method,
+      (original) =>
+        function (this: never, ...args) {
+          listener(this, ...args);
+          return original.apply(this, args);
+        },
+    );
 }
 
 /** Like `Promise.all`, but returns undefined if there is nothing to wait for. */

@@ -1,11 +1,8 @@
 /** Extracts hints about a request's fields from the response that the program gave during exploration. */
+import type { Served } from "../../workloads/openapi/served-description.ts";
 import type { Observed } from "./body-reads.ts";
 
-export interface ObservedResponse extends Observed {
-  /** The HTTP status, or 0 if there was no response. */
-  readonly status: number;
-  readonly text: string;
-  readonly location?: string | undefined;
+export interface ObservedResponse extends Observed, Served {
   /** Whether the response is a stream of server-sent events. */
   readonly isStream?: boolean;
 }

@@ -1,5 +1,6 @@
 /** Runs one boot: starts the draft's machines in the simulator, without faults, and sends requests to the first program. */
 import { stripVTControlCharacters } from "node:util";
+import { memoized } from "../../../engine/kernel/collections.ts";
 import type { BackendMachine } from "../../backends/backend-machine.ts";
 import type { RunRecord } from "../../../engine/contract/invariant.ts";
 import type { LogLine } from "../../../engine/contract/program-reports.ts";
@@ -150,19 +151,17 @@ async function prepare(
   ]);
   // Use a new file name for each configuration, because an installed server is prepared only once per file name.
   const file = join(draft.root, `draft-${prepared.size}.sim.ts`);
-  if (!prepared.has(key))
-    prepared.set(
-      key,
-      loadBackends(
-        file,
-        services,
-        definitionOf(inputs, structuredClone(draft), file, [name]),
-        machinesOf(file, services),
-        { startMs, forwards },
-      ).then((backends) => backends.get(name)),
-    );
+  const loading = memoized(prepared, key, () =>
+    loadBackends(
+      file,
+      services,
+      definitionOf(inputs, structuredClone(draft), file, [name]),
+      machinesOf(file, services),
+      { startMs, forwards },
+    ).then((backends) => backends.get(name)),
+  );
   try {
-    return await prepared.get(key);
+    return await loading;
   } catch (error) {
     if (!(error instanceof SystemFileError || error instanceof ProgramError)) throw error;
     const problem = error.message

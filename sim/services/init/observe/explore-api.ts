@@ -10,9 +10,8 @@ import type { ExampleRequest } from "../example-request.ts";
 import { changesAccount, routeAt } from "./account-routes.ts";
 import { type ObservedResponse, isAccepted } from "./answer.ts";
 import type { Caller } from "./caller.ts";
-import type { Description } from "./descriptions.ts";
 import { findLogin } from "./find-login.ts";
-import { findOperations, type OperationLeads } from "./find-operations.ts";
+import { findOperations, type OperationLeads, type Operations } from "./find-operations.ts";
 import {
   asGiven,
   below,
@@ -23,21 +22,18 @@ import {
   tablePathOf,
   undescribed,
 } from "./given-operations.ts";
-import { type Attempt, shapeOf } from "./learn-body.ts";
-import { entryOf, learnRequests } from "./learn-requests.ts";
+import { shapeOf } from "./learn-body.ts";
+import { entryOf, learnRequests, type RequestLeads } from "./learn-requests.ts";
 import { libraryWrites } from "./library-routes.ts";
 import type { Login, LoginLeads } from "./login-search.ts";
-import type { ProcedureApi } from "./procedure-apis.ts";
 import type { Registered } from "./registered.ts";
 import { watchMethods } from "./served-methods.ts";
 import { SocketExplorer } from "./explore-sockets.ts";
 
-export interface Api extends Partial<Overrides> {
+export interface Api extends Partial<Overrides>, Pick<Operations, "description" | "procedures"> {
   readonly port: number;
   /** Whether the machine file should state the port even if it is the default. */
   readonly namesPort?: boolean;
-  readonly description: Description | undefined;
-  readonly procedures: ProcedureApi | undefined;
   /** The route table for `routes()`. If there is an OpenAPI description, this holds only the writing routes that it omits. */
   readonly table: Readonly<Record<string, Shape>>;
   /** The file and variables for `recorded()`. `isPrivate` says whether the password among the variables is secret. */
@@ -54,14 +50,12 @@ export interface Api extends Partial<Overrides> {
   readonly refusals: readonly ObservedResponse[];
 }
 
-export interface Leads extends OperationLeads {
+export interface Leads extends OperationLeads, Pick<RequestLeads, "learned"> {
   readonly healthPath: string | undefined;
   readonly login: LoginLeads;
   /** The operations that the existing machine file already defines. */
   readonly given: GivenOperations | undefined;
   readonly example: ExampleRequest | undefined;
-  /** The request bodies learned for each route, kept from one boot to the next. */
-  readonly learned: Map<string, Attempt>;
   /** Whether to look only for the login, because a recording supplies all other requests. */
   readonly isForLogin: boolean;
 }

@@ -203,7 +203,7 @@ function watchAdonisInput(exports: unknown): void {
   function note(request: { all(): object }, names: string | string[]): void {
     for (const name of [names].flat()) if (!name.startsWith("_") && !(name in request.all())) noteRead(name);
   }
-  for (const method of ["input", "only"]) onCall(HttpRequest?.prototype, method, note);
+  onCall(HttpRequest?.prototype, ["input", "only"], note);
 }
 
 function routesIn(

@@ -11,8 +11,8 @@ import {
   mapFields,
   plainName,
 } from "../../workloads/openapi/json.ts";
+import { sortedBy } from "../../workloads/ranking.ts";
 import { hasFields, type Shape } from "../../workloads/route-table.ts";
-import { sortedBy } from "../ranking.ts";
 import {
   type ObservedResponse,
   choicesIn,
@@ -62,8 +62,7 @@ const OTHERS: readonly (Shape | undefined)[] = [
 const OF_IDS: typeof OTHERS = ["string", "uuid", ["string"], undefined];
 
 function guess(path: string): Shape {
-  const name = path
-    .replace(/.*\./, "")
+  const name = lastName(path)
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_")
     .toLowerCase();
   return BY_NAME.find(([test]) => test.test(name))?.[1] ?? "string";

@@ -16,10 +16,10 @@ import type { Caller } from "./caller.ts";
 import type { SocketExplorer } from "./explore-sockets.ts";
 import type { GivenOperations } from "./given-operations.ts";
 import { type Attempt, learnAgain, shapeOf } from "./learn-body.ts";
-import { learnIds } from "./learn-ids.ts";
+import { type IdSearch, learnIds } from "./learn-ids.ts";
 import type { watchMethods } from "./served-methods.ts";
 
-export interface RequestLeads {
+export interface RequestLeads extends Pick<IdSearch, "account"> {
   /** The route table. The learned bodies are written into it. */
   readonly table: Record<string, Shape>;
   /** The keys of `table` whose bodies the user supplied. */
@@ -27,8 +27,6 @@ export interface RequestLeads {
   readonly given: Pick<GivenOperations, "table" | "bodies" | "ids"> | undefined;
   /** The bodies learned so far, kept from one boot to the next. */
   readonly learned: Map<string, Attempt>;
-  /** The strings in the clients' sign-in request, such as the email address. */
-  readonly account: readonly string[];
   readonly methods: ReturnType<typeof watchMethods>;
   readonly sockets: Pick<SocketExplorer, "visited">;
 }

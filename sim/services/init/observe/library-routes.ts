@@ -1,6 +1,7 @@
 /** Distinguishes routes that a library mounts, such as those of Bull Board, from the project's own routes. */
 import type { existsSync, readFileSync } from "node:fs";
 import { counted } from "../../../engine/check/wording.ts";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { framesAbove } from "../../calls/user-stack.ts";
 import type { Modules } from "../../nodejs/program/module-access.ts";
 import { placesByFile } from "../../nodejs/program/places.ts";
@@ -29,12 +30,9 @@ export function codeOf(name: string, modules: Modules): string {
   const own = [...placesByFile.keys()].filter(
     (file) => packageIn(file)?.split("/")[0] === name.split("/")[0],
   );
-  try {
-    return own.map((file) => (files.existsSync(file) ? files.readFileSync(file, "utf8") : "")).join("\n");
-  } catch {
-    // The program has exited, so its files can no longer be read.
-    return "";
-  }
+  const read = (file: string): string => (files.existsSync(file) ? files.readFileSync(file, "utf8") : "");
+  // Once the program has exited, its files can no longer be read.
+  return tryOr(() => own.map(read).join("\n"), "");
 }
 
 /**

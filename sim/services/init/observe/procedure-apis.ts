@@ -3,10 +3,10 @@ import { WorkloadError } from "../../workloads/generated-workload.ts";
 import { type Procedure, procedureRoutes } from "../../workloads/openapi/procedures.ts";
 import type { Route } from "../../workloads/openapi/routes.ts";
 import type { Ask } from "../../workloads/openapi/served-description.ts";
+import { sortedBy } from "../../workloads/ranking.ts";
 import { isMountedAt, trpcProcedures } from "../../workloads/trpc/trpc-procedures.ts";
 import { pathFrom } from "../draft.ts";
 import { findNamed } from "../project/own-files.ts";
-import { sortedBy } from "../ranking.ts";
 import type { Frameworks } from "./frameworks.ts";
 import { dirname } from "../../nodejs/host/paths.ts";
 

@@ -23,7 +23,6 @@ export interface Recording {
   /** The absolute path of the machine file. */
   readonly file: string;
   readonly machine: string;
-  readonly port: number;
   readonly env: Variables;
   readonly load: Loader;
   /** Returns the program's writing routes. It is a function because some frameworks know their routes only after a request. */
@@ -68,11 +67,11 @@ export function userOf({ variables }: Script): Recording["user"] {
  */
 export async function replayRecording(
   caller: Caller,
-  { settings, isGiven, file, machine, port, env, load, user, writing }: Recording,
+  { settings, isGiven, file, machine, env, load, user, writing }: Recording,
   { account, accounts }: LoginLeads,
   login: Login | undefined,
 ): Promise<Api> {
-  const { client, credentials } = caller;
+  const { client, credentials, port } = caller;
   const own = { ...settings, ...(Object.keys(credentials).length > 0 && { login: () => credentials }) };
   const hasName = /^[^@]+$/.test(user?.name ?? "");
   const variablesFor = ({ email, name, password }: KnownAccount): Variables => ({

@@ -3,7 +3,7 @@ import { countEach, groupBy } from "../../../engine/kernel/collections.ts";
 import { isRandom } from "../../../engine/text/secret-names.ts";
 import type { Description } from "../../stores/store.ts";
 import { type Hashed, MARK_LENGTH } from "../../nodejs/work/hash-watch.ts";
-import { sortedBy } from "../ranking.ts";
+import { sortedBy } from "../../workloads/ranking.ts";
 import { IDENTITY, type KnownAccount } from "./account-routes.ts";
 
 const EMAIL = /^[\w.+-]+@[\w-]+(?:\.[\w-]+)*$/;

@@ -170,21 +170,17 @@ const PATCHES: readonly (readonly [RegExp, Patch])[] = [
   [/^ajv\/lib\/ajv\.js$/, ({ prototype }, watch) => ajv(prototype, watch)],
   [
     /^(?:@hapi\/)?joi\/lib\/validator\.js$/,
-    (exports, { check }) => {
-      for (const entry of ["entry", "entryAsync"])
-        onCall(exports, entry, (_, value, schema: Described) =>
-          check(value, schema, () => ofJoi(schema.describe())),
-        );
-    },
+    (exports, { check }) =>
+      onCall(exports, ["entry", "entryAsync"], (_, value, schema: Described) =>
+        check(value, schema, () => ofJoi(schema.describe())),
+      ),
   ],
   [
     /^yup\/(?:lib\/)?index(?:\.esm)?\.js$/,
-    ({ Schema, BaseSchema = Schema }, { check }) => {
-      for (const method of ["validate", "validateSync"])
-        onCall(BaseSchema?.prototype, method, (schema: Described, value) =>
-          check(value, schema, () => ofYup(schema.describe())),
-        );
-    },
+    ({ Schema, BaseSchema = Schema }, { check }) =>
+      onCall(BaseSchema?.prototype, ["validate", "validateSync"], (schema: Described, value) =>
+        check(value, schema, () => ofYup(schema.describe())),
+      ),
   ],
   [
     /^@sinclair\/typebox\/(?:build\/\w+\/)?(?:value\/check\/check|errors\/errors)\.m?js$/,

@@ -1,9 +1,8 @@
 /** Reads a Dockerfile to find the image's command, its environment variables, and where its files come from. */
 import { existsSync, readdirSync } from "node:fs";
 import posix from "node:path/posix";
-import { readUserText } from "../../../engine/files/env-file.ts";
 import { tryJson } from "../../../engine/text/try-json.ts";
-import { isFile, type Variables } from "../draft.ts";
+import { isFile, textAt, type Variables } from "../draft.ts";
 import { commandsIn, expandedWords, matches, UNKNOWN } from "./shell.ts";
 import { basename, dirname, join } from "../../nodejs/host/paths.ts";
 
@@ -83,9 +82,7 @@ export function readDockerfile({ context, dockerfile, target, args }: Build): Im
     }
   }
 
-  for (const [instruction, rest] of instructionsOf(
-    isFile(dockerfile) ? readUserText(dockerfile, dockerfile) : "",
-  )) {
+  for (const [instruction, rest] of instructionsOf(textAt(dockerfile) ?? "")) {
     const variables = { ...declared, ...image.env };
     const words = jsonWords(rest) ?? expandedWords(rest, variables);
     const command = jsonWords(rest) ?? ["sh", "-c", rest];

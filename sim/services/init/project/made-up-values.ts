@@ -4,6 +4,7 @@
  */
 import { isCommon, isRandom, isSecret, isSetting } from "../../../engine/text/secret-names.ts";
 import { mapLeaves } from "../../../engine/text/secrets.ts";
+import { tryJson } from "../../../engine/text/try-json.ts";
 import { type Fields, fieldsOf, mapFields } from "../../workloads/openapi/json.ts";
 
 /** Well-known API key prefixes. They are preserved because client libraries check them. */
@@ -70,15 +71,11 @@ export class MadeUpValues {
   }
 
   private inJson(name: string, value: string): string | undefined {
-    try {
-      const data = fieldsOf(JSON.parse(value));
-      if (!value.startsWith("{")) return undefined;
-      return JSON.stringify(
-        mapLeaves(data, (text, field) => (field === "" ? text : this.inValue(`${name}.${field}`, text))),
-      );
-    } catch {
-      return undefined;
-    }
+    const data = value.startsWith("{") ? tryJson(value) : undefined;
+    if (data === undefined) return undefined;
+    return JSON.stringify(
+      mapLeaves(data, (text, field) => (field === "" ? text : this.inValue(`${name}.${field}`, text))),
+    );
   }
 
   private of(name: string, value: string): string {

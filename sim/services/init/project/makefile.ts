@@ -1,6 +1,5 @@
 /** Parses the simple rules of a Makefile. Only variables with a literal value are expanded. */
-import { readUserText } from "../../../engine/files/env-file.ts";
-import { isFile } from "../draft.ts";
+import { textAt } from "../draft.ts";
 import { join } from "../../nodejs/host/paths.ts";
 
 interface Rule {
@@ -14,8 +13,7 @@ const VARIABLE = /^(?:export +)?(\w+) *[:?]?= *([^$#\n]*)$/gm;
 
 /** Returns the rules by target name, or an empty map if the folder has no Makefile. */
 export function readMakefile(folder: string): Map<string, Rule> {
-  const file = join(folder, "Makefile");
-  const text = isFile(file) ? readUserText(file, file).replaceAll("\r", "").replaceAll("\\\n", " ") : "";
+  const text = (textAt(join(folder, "Makefile")) ?? "").replaceAll("\r", "").replaceAll("\\\n", " ");
   const values = new Map([...text.matchAll(VARIABLE)].map(([, name, value]) => [name, value]));
   values.set("MAKE", "make");
   const forShell = (line: string): string =>

@@ -1,10 +1,9 @@
 /** Reads a project's `package.json`. */
 import { existsSync } from "node:fs";
 import { parse } from "yaml";
-import { readUserText } from "../../../engine/files/env-file.ts";
 import { packageFolders } from "../../nodejs/program/resolve/packages.ts";
 import { fieldsOf, mapFields, textOf } from "../../workloads/openapi/json.ts";
-import { InitError, isFile, type Kind } from "../draft.ts";
+import { InitError, type Kind, textAt } from "../draft.ts";
 import { isDatabase, kindBy } from "../kinds.ts";
 import { join } from "../../nodejs/host/paths.ts";
 
@@ -16,14 +15,13 @@ export interface Manifest {
   readonly scripts: ReadonlyMap<string, string>;
   readonly dependencies: readonly string[];
   readonly devDependencies: readonly string[];
-  readonly hasSupertest: boolean;
   /** The first kind of database for which the package has a client dependency. */
   readonly database: Kind | undefined;
 }
 
 /** Reads a JSON file. Returns an empty object if the file does not exist. */
 export function readJson(file: string): Readonly<Record<string, unknown>> {
-  const text = isFile(file) ? readUserText(file, file) : "{}";
+  const text = textAt(file) ?? "{}";
   try {
     return fieldsOf(JSON.parse(text));
   } catch (error) {
@@ -33,7 +31,7 @@ export function readJson(file: string): Readonly<Record<string, unknown>> {
 
 /** Reads a YAML file. Returns null if the file does not exist. */
 export function readYaml(file: string): unknown {
-  const text = isFile(file) ? readUserText(file, file) : "";
+  const text = textAt(file) ?? "";
   try {
     return parse(text, { logLevel: "error" });
   } catch (error) {
@@ -42,10 +40,8 @@ export function readYaml(file: string): unknown {
 }
 
 function databaseOfPrisma(folder: string): Kind | undefined {
-  const file = join(folder, "prisma/schema.prisma");
-  return isFile(file)
-    ? kindBy("scheme", /provider\s*=\s*"(\w+)"/.exec(readUserText(file, file))?.[1] ?? "")
-    : undefined;
+  const schema = textAt(join(folder, "prisma/schema.prisma")) ?? "";
+  return kindBy("scheme", /provider\s*=\s*"(\w+)"/.exec(schema)?.[1] ?? "");
 }
 
 export function readManifest(folder: string): Manifest {
@@ -58,7 +54,6 @@ export function readManifest(folder: string): Manifest {
     scripts: new Map(Object.entries(mapFields(scripts, textOf))),
     dependencies: packages,
     devDependencies: Object.keys(fieldsOf(devDependencies)),
-    hasSupertest: "supertest" in fieldsOf(devDependencies),
     database: packages.map((each) => kindBy("client", each)).find(isDatabase) ?? databaseOfPrisma(folder),
   };
 }

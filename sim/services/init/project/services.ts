@@ -1,8 +1,8 @@
 /** Determines which services `docker compose up` would start in a project. */
+import { inDependencyOrder } from "../../workloads/ranking.ts";
 import { isFile } from "../draft.ts";
 import { placeholder } from "../placeholders.ts";
 import type { Answers } from "../questions.ts";
-import { inDependencyOrder } from "../ranking.ts";
 import { type ComposeService, findComposeFiles, readCompose } from "./compose.ts";
 import { containerOf, kindOf, shortName } from "./container.ts";
 import { envFilesOf } from "./env-files.ts";

@@ -1,11 +1,10 @@
 /** Chooses the programs to simulate: those that Compose builds, or else those that the project's start command runs. */
 import { isDeepStrictEqual } from "node:util";
-import { readUserText } from "../../../engine/files/env-file.ts";
 import { ProgramError } from "../../nodejs/program/program-error.ts";
 import { ownSources } from "../../nodejs/program/sources.ts";
-import { freeName, InitError, isFile, pathFrom, type Variables } from "../draft.ts";
+import { sortedBy } from "../../workloads/ranking.ts";
+import { freeName, InitError, isFile, pathFrom, textAt, type Variables } from "../draft.ts";
 import { type Answers, BlockedError } from "../questions.ts";
-import { sortedBy } from "../ranking.ts";
 import { type Command, follow } from "./commands.ts";
 import type { ComposeService } from "./compose.ts";
 import { commandOf, type Container, containerOf, kindOf, shortName, startedIn } from "./container.ts";
@@ -127,8 +126,7 @@ function startsOf({ root }: StartSearch, container: Container, started: Started)
 
 /** Combines a Procfile into one shell script: the `release` command first, then all other processes in parallel. */
 function procfileCommand(folder: string): string[] {
-  const file = join(folder, "Procfile");
-  const lines = isFile(file) ? [...readUserText(file, file).matchAll(/^([\w-]+):[ \t]*(.+)$/gm)] : [];
+  const lines = [...(textAt(join(folder, "Procfile")) ?? "").matchAll(/^([\w-]+):[ \t]*(.+)$/gm)];
   const commands = (isRelease: boolean): string[] =>
     lines.filter(([, type]) => (type === "release") === isRelease).map(([, , command]) => `(${command}\n)`);
   return lines.length === 0 ? [] : [[...commands(true), commands(false).join(" & ")].join("\n")];

@@ -2,8 +2,8 @@
 import { readdirSync } from "node:fs";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { fieldsOf, listOf, textOf } from "../../workloads/openapi/json.ts";
+import { inDependencyOrder } from "../../workloads/ranking.ts";
 import { isFile } from "../draft.ts";
-import { inDependencyOrder } from "../ranking.ts";
 import { readJson, readManifest, readYaml } from "./manifest.ts";
 import { matches } from "./shell.ts";
 import { basename, dirname, join, relative, resolve } from "../../nodejs/host/paths.ts";

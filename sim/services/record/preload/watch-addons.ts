@@ -1,6 +1,7 @@
 /** Hooks the constructors of SQLite and Prisma's engine to see what they open, since native code bypasses `node:fs` and `node:net`. */
 import { createRequire } from "node:module";
 import { resolve } from "node:path";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { type Peer, peerOfUrl } from "../../databases/live/peer.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
@@ -27,13 +28,9 @@ function ownSqlite(): object | undefined {
   // oxlint-disable-next-line typescript/unbound-method -- It is only put back.
   const { emitWarning } = process;
   process.emitWarning = () => {};
-  try {
-    return createRequire(process.execPath)("node:sqlite") as object;
-  } catch {
-    return undefined;
-  } finally {
-    process.emitWarning = emitWarning;
-  }
+  const sqlite = tryOr(() => createRequire(process.execPath)("node:sqlite") as object, undefined);
+  process.emitWarning = emitWarning;
+  return sqlite;
 }
 
 export function watchAddons(

@@ -2,6 +2,7 @@
 import { type IncomingMessage, Server, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { threadId } from "node:worker_threads";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { Input, type Reading } from "../../../engine/wire/input.ts";
 import { readMessages } from "../../wire/websocket.ts";
 import type { Handshake } from "../events.ts";
@@ -35,11 +36,7 @@ export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): 
     function add([chunk]: unknown[]): void {
       if (isOver || !chunk) return;
       input.add(Buffer.from(chunk as Buffer));
-      try {
-        isOver = reading.next().done === true || input.length > MESSAGE_BYTES_MAX;
-      } catch {
-        isOver = true;
-      }
+      isOver = tryOr(() => reading.next().done === true || input.length > MESSAGE_BYTES_MAX, true);
     }
     add([first]);
     hooks.before(socket, method, add);

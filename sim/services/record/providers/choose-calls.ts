@@ -1,7 +1,7 @@
 /** Selects the few recorded calls that a provider stub needs: for each kind of request, the successive responses for one object. */
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { type Rank, sortedBy } from "../../init/ranking.ts";
 import { leavesOf } from "../../workloads/openapi/json.ts";
+import { type Rank, sortedBy } from "../../workloads/ranking.ts";
 import type { LinkedCall } from "./link-calls.ts";
 
 const ANSWERS_MAX = 5;

@@ -41,9 +41,6 @@ function on<Message>(channel: string, look: (message: Message) => void): void {
   });
 }
 
-const before = (owner: object, name: string, look: (self: object, ...args: unknown[]) => void): void =>
-  lookBefore(owner, name, (self: object, args) => look(self, ...args));
-
 /** Normalizes headers that are given as alternating names and values, as raw header lines, or as an object. */
 function headersOf(raw: unknown): Headers {
   let flat: unknown[];
@@ -77,7 +74,7 @@ export function watchCalls(note: (call: RecordedCall) => void): void {
   }
 
   for (const name of ["write", "end"])
-    before(ClientRequest.prototype, name, (request, chunk, encoding) =>
+    lookBefore(ClientRequest.prototype, name, (request: object, [chunk, encoding]) =>
       callOf(request).body.add(chunk, encoding),
     );
   on<{ request: ClientRequest; response: IncomingMessage }>(
@@ -93,16 +90,16 @@ export function watchCalls(note: (call: RecordedCall) => void): void {
         status: response.statusCode ?? 0,
         answerHeaders: headersOf(response.rawHeaders),
       };
-      before(response, "push", (_, chunk) => (chunk === null ? end(request) : call.answer.add(chunk)));
-      before(response, "destroy", () => end(request));
+      lookBefore(response, "push", (_, [chunk]) => (chunk === null ? end(request) : call.answer.add(chunk)));
+      lookBefore(response, "destroy", () => end(request));
     },
   );
 
   // Hook the request's methods to see body chunks, since older undici versions have no diagnostics channels for bodies.
   on<UndiciMessage>("undici:request:create", ({ request }) => {
     const { body, answer } = callOf(request);
-    before(request, "onBodySent", (_, chunk) => body.add(chunk));
-    before(request, "onResponseData" in request ? "onResponseData" : "onData", (_, chunk) =>
+    lookBefore(request, "onBodySent", (_, [chunk]) => body.add(chunk));
+    lookBefore(request, "onResponseData" in request ? "onResponseData" : "onData", (_, [chunk]) =>
       answer.add(chunk),
     );
   });

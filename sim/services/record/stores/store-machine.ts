@@ -3,6 +3,7 @@ import { type DatabaseKind, NEEDS } from "../../backends/needs.ts";
 import { addressOf, type Peer } from "../../databases/live/peer.ts";
 import { ADDRESSES } from "../../databases/registry/addresses.ts";
 import { COPIES } from "../../databases/registry/copies.ts";
+import { sortedBy } from "../../workloads/ranking.ts";
 
 export interface StoreMachine {
   /** The name of the `cache-sim/node` function that declares the machine. */
@@ -24,9 +25,7 @@ export function storeMachineOf(
   copies: readonly { readonly peer: Peer; readonly file: string }[],
 ): StoreMachine {
   // Put the `postgres` database last: checks see only the first database, and programs use `postgres` only to create their own.
-  const ordered = copies.toSorted(
-    (one, other) => Number(one.peer.database === "postgres") - Number(other.peer.database === "postgres"),
-  );
+  const ordered = sortedBy(copies, ({ peer }) => [peer.database === "postgres"]);
   const peers = ordered.map(({ peer }) => peer);
   const { protocol, database } = peers[0] as Peer & { readonly protocol: DatabaseKind };
   const files = [...new Set(ordered.map(({ file }) => file))];

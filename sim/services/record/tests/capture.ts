@@ -4,6 +4,7 @@ import { isErrorBody } from "../../calls/error-body.ts";
 import { jsonOrText } from "../../stores/store.ts";
 import type { StateKind } from "../../stores/stored-state.ts";
 import { StateWriter } from "../../workloads/recorded-tests/states.ts";
+import type { TestRequest } from "../../workloads/recorded-tests/suite.ts";
 import type { TestEvent } from "../events.ts";
 import type { SeenProcess } from "../processes.ts";
 import type { RecordedCall } from "../providers/watch-calls.ts";
@@ -24,12 +25,8 @@ export interface Captured extends Omit<Of<"begin">, "variables"> {
   /** For each kind of store, the version numbers of its tables before the request, or the reason why they are unknown. */
   readonly state: Map<StateKind, readonly number[] | string>;
   /** The finished request. Unset if it never got a response, or is not an API call. */
-  end?: Pick<RecordedCall, "method" | "url" | "headers" | "body" | "status"> & {
-    readonly label: string;
-    readonly isRead: boolean;
-    readonly isAccepted: boolean;
-    readonly atMs: number;
-  };
+  end?: Pick<RecordedCall, "method" | "url" | "headers" | "body" | "status"> &
+    Pick<TestRequest, "label" | "isRead" | "isAccepted" | "atMs">;
 }
 
 export interface Stores {

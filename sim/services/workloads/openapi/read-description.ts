@@ -3,6 +3,7 @@ import { unescape } from "node:querystring";
 import { pathToFileURL } from "node:url";
 import { decodeText, TextError } from "@phyxius/text";
 import { parse } from "yaml";
+import { tryJson } from "../../../engine/text/try-json.ts";
 import { WorkloadError } from "../generated-workload.ts";
 import { type Fields, fieldsOf } from "./json.ts";
 import { type Description, REMOTE, resolveReferences } from "./references.ts";
@@ -65,11 +66,8 @@ function parseBytes(bytes: Uint8Array, name: string): unknown {
     const text = decodeText(bytes);
     if (/^\s*</.test(text))
       throw new Error("expected YAML or JSON, got HTML: name the description that this page shows");
-    try {
-      return JSON.parse(text);
-    } catch {
-      return parse(text, { merge: true, logLevel: "error", maxAliasCount: 10_000 });
-    }
+    const json = tryJson(text);
+    return json === undefined ? parse(text, { merge: true, logLevel: "error", maxAliasCount: 10_000 }) : json;
   } catch (error) {
     throw new WorkloadError(
       error instanceof TextError ? error.describe(name) : `${name}: ${firstLine(error)}`,

@@ -1,7 +1,7 @@
 /** Converts a JSON schema to a fast-check arbitrary (a random value generator). */
 import { isDeepStrictEqual } from "node:util";
 import fc, { type Arbitrary } from "fast-check";
-import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
+import { type Fields, fieldsOf, filterFields, isObject, listOf, mapFields, textOf } from "./json.ts";
 import { numberArbitrary, numberOr, textArbitrary } from "./scalar-arbitraries.ts";
 import { FREQUENCY, isMarked, partsOf, SUBTYPES } from "./schema-keywords.ts";
 
@@ -106,10 +106,8 @@ export function withoutReadOnly(example: unknown, schema: unknown): unknown {
   const { properties, items } = merged(partsOf(schema));
   if (Array.isArray(example)) return example.map((each) => withoutReadOnly(each, items));
   if (!isObject(example)) return example;
-  const sent = Object.entries(example).filter(([name]) => !isMarked(fieldsOf(properties)[name], "readOnly"));
-  return mapFields(Object.fromEntries(sent), (each, name) =>
-    withoutReadOnly(each, fieldsOf(properties)[name]),
-  );
+  const sent = filterFields(example, (_, name) => !isMarked(fieldsOf(properties)[name], "readOnly"));
+  return mapFields(sent, (each, name) => withoutReadOnly(each, fieldsOf(properties)[name]));
 }
 
 function plainArbitrary(schema: Fields, name: string, how: Generation, depth: number): Arbitrary<unknown> {

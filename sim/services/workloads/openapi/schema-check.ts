@@ -1,6 +1,6 @@
 /** Validates a response against its OpenAPI 3.0 or 3.1 schema, by translating the schema to JSON Schema 2020-12. */
 import { type Schema, validate } from "@cfworker/json-schema";
-import { type Fields, fieldsOf, isObject, listOf, mapFields, textOf } from "./json.ts";
+import { type Fields, fieldsOf, filterFields, isObject, listOf, mapFields, textOf } from "./json.ts";
 import { JSON_TYPE, type Route } from "./routes.ts";
 import {
   applicable,
@@ -55,9 +55,7 @@ function lazily(schema: unknown, context: SchemaContext): Schema | boolean {
 
 function translate(schema: Fields, context: SchemaContext): Schema {
   const skipped = skippedKeywords(schema);
-  const own = Object.fromEntries(
-    Object.entries(schema).filter(([keyword]) => isAssertion(keyword) && !skipped.includes(keyword)),
-  );
+  const own = filterFields(schema, (_, keyword) => isAssertion(keyword) && !skipped.includes(keyword));
   const outer = [...context.outer, schema];
   const around = context.isCondition ? [] : applicable([...outer, ...context.peers]);
   const declarations = (name: string): unknown[] =>

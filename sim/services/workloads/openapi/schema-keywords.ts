@@ -1,4 +1,5 @@
 /** Classifies the keywords of JSON Schema (drafts 4 and 2020-12) and OpenAPI: which contain schemas, and which can be checked. */
+import { reachableFrom } from "../../../engine/kernel/collections.ts";
 import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { type Fields, fieldsOf, isObject, listOf, mapFields } from "./json.ts";
 
@@ -122,9 +123,8 @@ export function skippedKeywords(schema: Fields): readonly string[] {
 
 /** Lists the unchecked keywords in these schemas and their subschemas, for a note to the user. */
 export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
-  const reached = new Set(schemas.filter(isObject));
   const found = new Set<string>();
-  for (const schema of reached) {
+  for (const schema of reachableFrom(schemas.filter(isObject), subschemasOf)) {
     for (const keyword of hasOwnDialect(schema) ? ["$schema"] : skippedKeywords(schema)) {
       const showsValue = /^(?:type|required|pattern|\$.*)$/.test(keyword);
       const value = showsValue ? `: ${JSON.stringify(schema[keyword])}` : "";
@@ -132,7 +132,6 @@ export function uncheckedKeywords(schemas: readonly unknown[]): string[] {
       // Unresolved references are reported in a separate note.
       if (keyword !== "$ref") found.add(keyword + addition);
     }
-    for (const each of subschemasOf(schema)) reached.add(each);
   }
   return [...found].sort((a, b) => a.length - b.length);
 }
@@ -147,16 +146,13 @@ export function partsOf(schema: unknown, parts: Fields[] = []): Fields[] {
 
 /** All schemas that may apply to the same value as `schemas`. If `schemas` contains one alternative, its siblings are excluded. */
 export function applicable(schemas: readonly unknown[]): Fields[] {
-  const found = new Set(schemas.filter(isObject));
-  for (const schema of found) {
+  return reachableFrom(schemas.filter(isObject), (schema) => {
     const { allOf, anyOf, oneOf, dependentSchemas } = schema;
     const open = [listOf(anyOf), listOf(oneOf), [schema["then"], schema["else"]].filter(isObject)].filter(
       (alternatives) => !alternatives.some((each) => schemas.includes(each)),
     );
-    for (const each of [listOf(allOf), Object.values(fieldsOf(dependentSchemas)), ...open].flat())
-      if (isObject(each)) found.add(each);
-  }
-  return [...found];
+    return [listOf(allOf), Object.values(fieldsOf(dependentSchemas)), ...open].flat().filter(isObject);
+  });
 }
 
 /** Whether the schema is `readOnly` or `writeOnly`: through any `allOf` part, or through all of its non-null alternatives. */

@@ -1,5 +1,6 @@
 /** The file that `record` writes for a test suite: each request, with the stored state and time before it. Contains secrets. */
 import { createHash } from "node:crypto";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 import { readInput } from "../../nodejs/files/inputs.ts";
 import { WorkloadError } from "../generated-workload.ts";
 import type { States } from "./states.ts";
@@ -47,10 +48,8 @@ export function requestId(test: string, label: string, nth: number): string {
 
 /** @param name the file name as written in the machine file @throws WorkloadError */
 export function readSuite(path: string, name: string): Suite {
-  try {
-    const suite = JSON.parse(readInput(path).toString()) as Suite;
-    if (suite.version === SUITE_VERSION && Array.isArray(suite.requests)) return suite;
-  } catch {}
+  const suite = tryOr(() => JSON.parse(readInput(path).toString()) as Suite | null, null);
+  if (suite?.version === SUITE_VERSION && Array.isArray(suite.requests)) return suite;
   throw new WorkloadError(
     `${name} is missing, damaged, or from a newer cache-sim. Record it again: npx cache-sim record -- npm test`,
   );

@@ -1,5 +1,4 @@
 /** Finds the tests that pass reliably without faults, and runs them again after a run's faults have ended. */
-import { shortList } from "../../../engine/check/wording.ts";
 import { type Client, noteOf, WorkloadError } from "../generated-workload.ts";
 import {
   configured,
@@ -69,12 +68,11 @@ export async function measureBaseline(
     judges,
     notes: [
       `without faults, ${passed} of ${all.length} tests pass; ${passed - fragile.length} must pass again after faults`,
-      ...(failed.length === 0 ? [] : [`failed without faults: ${shortList(failed.map(described))}`]),
-      ...(fragile.length === 0
-        ? []
-        : [
-            `failed on data that interrupted tests left behind, so these tests send requests but need not pass: ${shortList(fragile.map(({ name }) => `"${name}"`))}`,
-          ]),
+      ...noteOf("failed without faults", failed.map(described)),
+      ...noteOf(
+        "failed on data that interrupted tests left behind, so these tests send requests but need not pass",
+        fragile.map(({ name }) => `"${name}"`),
+      ),
       ...remarks,
     ],
   };

@@ -6,6 +6,7 @@ import {
   type RecordedProvider,
 } from "../../../backends/http/recorded-provider.ts";
 import { type Id, isObject, mapFields, withLowerCaseNames } from "../../openapi/json.ts";
+import { compareRanks } from "../../ranking.ts";
 import { madeUp } from "../made-up.ts";
 import { placeholderOf } from "../script/script.ts";
 import { callsAbout, newestFirst, type Played, played, relate, type Relations, scopeOf } from "./history.ts";
@@ -91,11 +92,6 @@ function rankOf(
     fit,
     Number(succeeds(kind.entries[0])),
   ];
-}
-
-function isBetter(rank: readonly number[], other: readonly number[]): boolean {
-  const at = rank.findIndex((number, index) => number !== other[index]);
-  return at >= 0 && (rank[at] as number) > (other[at] as number);
 }
 
 function entryOf({ name, after, entries }: Kind, call: SentCall, about: readonly Played[]): Entry {
@@ -213,7 +209,8 @@ export function providerOf(entries: readonly Entry[]): () => RecordedProvider {
         for (const kind of kinds.filter((each) => hasRoute(each, call))) {
           const relations = relate(call, kind.open, last);
           const rank = rankOf(kind, call, relations, callsAbout(relations, last));
-          if (rank !== undefined && (best === undefined || isBetter(rank, best.rank))) best = { kind, rank };
+          if (rank !== undefined && (best === undefined || compareRanks(rank, best.rank) > 0))
+            best = { kind, rank };
         }
         const { kind } = best ?? {};
         return (

@@ -1,6 +1,6 @@
 /** Tracks the state in which each recorded request worked (its checkpoint), as the list of earlier requests that build it. */
 import type { PlanOperation } from "../../../../engine/contract/plan.ts";
-import { groupBy, sumOf } from "../../../../engine/kernel/collections.ts";
+import { groupBy, reachableFrom, sumOf } from "../../../../engine/kernel/collections.ts";
 import {
   type RecordedSession,
   referencesIn,
@@ -293,10 +293,9 @@ export class Checkpoints implements RecordedSession {
   /** Returns these requests, plus all prerequisites that must be sent again for them to succeed a second time. */
   private withNeeds(templates: readonly Template[]): Set<Template> {
     const { service } = this.builder;
-    const all = new Set(templates);
-    for (const each of all)
-      for (const needed of [...sourcesOf(each, service), ...needsOf(each, service)]) all.add(needed);
-    return all;
+    return new Set(
+      reachableFrom(templates, (each) => [...sourcesOf(each, service), ...needsOf(each, service)]),
+    );
   }
 
   private templateOf(f: string): Template {

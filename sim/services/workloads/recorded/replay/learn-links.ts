@@ -5,6 +5,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { waitUntilListening } from "../../listening.ts";
 import { CSRF } from "../../login-visit.ts";
+import { sortedBy } from "../../ranking.ts";
 import { pendingTokensOf } from "../response-parts.ts";
 import { isCredentialName } from "../script/offers.ts";
 import { type RecordedStep, VISITOR } from "../script/script.ts";
@@ -19,6 +20,7 @@ import {
   hasKeys,
   isSource,
   linksOf,
+  mapSlots,
   type Slot,
   type Template,
   templateOf,
@@ -109,9 +111,7 @@ export async function learnLinks(
     const [now, better] = [templates.get(step.name), bestOf(finder, templateOf(step))];
     return !step.isSignIn && !isSource(step, templates) && (refused.has(step) || links(better) > links(now));
   });
-  for (const step of again.toSorted(
-    (a, b) => Number(isDeletion(templateOf(a))) - Number(isDeletion(templateOf(b))),
-  )) {
+  for (const step of sortedBy(again, (each) => [isDeletion(templateOf(each))])) {
     const worked = refused.has(step) ? undefined : templates.get(step.name);
     await learn(step);
     if (worked !== undefined && refused.delete(step)) templates.set(step.name, worked);
@@ -197,10 +197,7 @@ function withOtherOrigins(finder: LinkFinder, best: Template, recorded: Template
     .candidates(recorded.slots[first] as Slot, best.step)
     .slice(1)
     .filter(({ kind }) => isLikely || kind === "origin")
-    .map((content) => ({
-      ...best,
-      slots: best.slots.map((slot, at) => (isOrigin(at) ? { ...slot, content } : slot)),
-    }));
+    .map((content) => mapSlots(best, (slot, at) => (isOrigin(at) ? { ...slot, content } : slot)));
 }
 
 /** Yields variants that take ids from other responses. The first replaces all recorded ids, which a new database may lack. */
@@ -224,7 +221,7 @@ function* withOtherLinks(
 /** @param prefersLinks prefer even an uncertain value from an earlier response to the recorded id */
 function bestOf(finder: LinkFinder, template: Template, prefersLinks = false): Template {
   const taken = new Map<string, string>();
-  const slots = template.slots.map((slot) => {
+  return mapSlots(template, (slot) => {
     const all = finder.candidates(slot, template.step);
     if (prefersLinks) all.sort((a, b) => Number(b.kind === "link") - Number(a.kind === "link"));
     const { content } = slot;
@@ -235,7 +232,6 @@ function bestOf(finder: LinkFinder, template: Template, prefersLinks = false): T
     if (content.kind === "find" && chosen.kind === "link") taken.set(JSON.stringify(chosen), content.number);
     return { ...slot, content: chosen };
   });
-  return { ...template, slots };
 }
 
 const isRejected = (sent: Sent): boolean => isUnauthorized(sent) || [403, 419].includes(sent.reply.status);
@@ -247,10 +243,9 @@ const isAboutAccess = ({ place }: Slot): boolean => CSRF.test(place.name) || isC
 /** Sets a field's source. If another field already has that source, the two swap, as two accounts in a transfer may need to. */
 function withContent(template: Template, { key }: Slot, content: Content): Template {
   const former = template.slots.find((slot) => slot.key === key)?.content as Content;
-  const slots = template.slots.map((slot) => {
+  return mapSlots(template, (slot) => {
     if (slot.key === key) return { ...slot, content };
     const isTaken = content.kind === "link" && isDeepStrictEqual(slot.content, content);
     return { ...slot, content: isTaken ? former : slot.content };
   });
-  return { ...template, slots };
 }

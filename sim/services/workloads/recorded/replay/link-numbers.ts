@@ -7,7 +7,7 @@ import { type Offer, offersOf, OWN_ID, sharesKind } from "../script/offers.ts";
 import type { Link } from "../script/script.ts";
 import { type Known, type Played, Player } from "./player.ts";
 import { sourcesOf } from "./sources.ts";
-import { type Content, type Slot, type Template } from "./template.ts";
+import { type Content, mapSlots, type Slot, type Template } from "./template.ts";
 import type { Caller } from "./user.ts";
 
 export const SMALL_NUMBER = /^[1-9]\d{0,8}$/;
@@ -102,10 +102,8 @@ function idOf({ template: { step, isRead }, parts: { body }, refusal }: Played):
   return SMALL_NUMBER.test(String(id?.value)) ? id : undefined;
 }
 
-const withContent = (template: Template, { key, place }: Slot, content: Content): Template => ({
-  ...template,
-  slots: template.slots.map((slot) => (slot.key === key ? { key, place, content } : slot)),
-});
+const withContent = (template: Template, { key, place }: Slot, content: Content): Template =>
+  mapSlots(template, (slot) => (slot.key === key ? { key, place, content } : slot));
 
 /** Tests whether the id passed to `withId` refers to the kind of resource that `creation` creates. */
 async function needs(

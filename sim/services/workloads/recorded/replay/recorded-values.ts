@@ -1,7 +1,7 @@
 /** Falls back to recorded values when the service rejects generated ones. Uses as few as possible, since they cannot vary. */
 import { plainName } from "../../openapi/json.ts";
 import { KEY_NAME } from "../script/offers.ts";
-import type { Content, Slot, Template } from "./template.ts";
+import { type Content, mapSlots, type Slot, type Template } from "./template.ts";
 import type { Sent } from "./user.ts";
 
 const ROUNDS_MAX = 4;
@@ -30,10 +30,9 @@ function withRecorded(template: Template, chosen: readonly Slot[]): Template {
   const all = new Set(
     replaceable(template).filter((slot) => chosen.some(({ recorded }) => recorded === slot.recorded)),
   );
-  const slots = template.slots.map((slot) =>
+  return mapSlots(template, (slot) =>
     all.has(slot) ? { ...slot, content: recordedContent(slot)[0] as Content, replaced: slot.content } : slot,
   );
-  return { ...template, slots };
 }
 
 /** Yields variants that restore the fields whose name or value the latest error response mentions. */
@@ -76,22 +75,19 @@ export function withUnlinkedValues(template: Template, script: Template): Templa
     content.kind === "link" &&
     script.slots.some((slot) => slot.key === key && slot.content.kind === "find");
   if (!template.slots.some(isOpen)) return [];
-  const slots = template.slots.map((slot) =>
+  const unlinked = mapSlots(template, (slot) =>
     isOpen(slot) ? { ...slot, content: recordedContent(slot)[0] as Content } : slot,
   );
-  const unlinked = { ...template, slots };
   return [unlinked, ...withOtherValues(unlinked).slice(-1)];
 }
 
 /** Variants that regenerate recorded values, for a write that fails when repeated because a field must be unique. */
 export function withFewerRecorded(template: Template): Template[] {
   const taken = template.slots.filter(({ replaced }) => replaced?.kind === "made-up").slice(0, SINGLES_MAX);
-  const restored = (chosen: readonly Slot[]): Template => ({
-    ...template,
-    slots: template.slots.map((slot) =>
+  const restored = (chosen: readonly Slot[]): Template =>
+    mapSlots(template, (slot) =>
       chosen.includes(slot) ? { ...slot, content: slot.replaced as Content } : slot,
-    ),
-  });
+    );
   if (template.slots.filter(({ replaced }) => replaced !== undefined).length < 2) return [];
   const singles = taken.map((slot) => [slot]);
   const allButOne = taken.length > 2 ? taken.map((slot) => taken.filter((each) => each !== slot)) : [];

@@ -1,4 +1,5 @@
 /** Finds the earlier requests that a request template takes its values from. */
+import { reachableFrom } from "../../../../engine/kernel/collections.ts";
 import type { Parts } from "../response-parts.ts";
 import type { Link } from "../script/script.ts";
 import { locate } from "./inputs.ts";
@@ -48,9 +49,7 @@ export function linksTo({ kind }: Template, { templates }: Service): Link[] {
 
 /** Returns the resource and, transitively, every resource that it was created from. */
 export function lineageOf<T extends Resource>(resource: T): T[] {
-  const all = new Set([resource]);
-  for (const { sources } of all) for (const source of sources.values()) all.add(source);
-  return [...all];
+  return reachableFrom([resource], ({ sources }) => sources.values());
 }
 
 /** Finds the `source` resource among the ancestors of those already chosen, so that a comment is paired with its own note. */
@@ -60,13 +59,13 @@ export function inherited<T extends Resource>(
   service: Service,
 ): T | undefined {
   for (const [name, resource] of chosen) {
-    const ancestors = new Set([service.templates.get(name) as Template]);
-    for (const each of ancestors) for (const parent of sourcesOf(each, service)) ancestors.add(parent);
+    const ancestors = reachableFrom([service.templates.get(name) as Template], (each) =>
+      sourcesOf(each, service),
+    );
     const found = lineageOf(resource)
       .slice(1)
       .find(({ template }) => template.kind === source.kind);
-    if (found !== undefined && [...ancestors].some(({ step }) => step.name === source.step.name))
-      return found;
+    if (found !== undefined && ancestors.some(({ step }) => step.name === source.step.name)) return found;
   }
   return undefined;
 }

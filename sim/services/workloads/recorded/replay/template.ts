@@ -192,6 +192,11 @@ function converted(value: unknown, as: Link["as"]): unknown {
   return as === "text" ? String(value) : encodeURIComponent(value);
 }
 
+export const mapSlots = (template: Template, change: (slot: Slot, at: number) => Slot): Template => ({
+  ...template,
+  slots: template.slots.map(change),
+});
+
 export const linksOf = ({ slots }: Template): (Slot & { readonly content: Link })[] =>
   slots.filter((slot): slot is Slot & { readonly content: Link } => slot.content.kind === "link");
 

@@ -4,6 +4,7 @@ import { isSeq, parseDocument } from "yaml";
 import { fieldsOf, isObject, mapFields, textOf } from "../../openapi/json.ts";
 import { type Route, SLOT } from "../../openapi/routes.ts";
 import { schemaArbitrary } from "../../openapi/schema-arbitrary.ts";
+import { sortedBy } from "../../ranking.ts";
 import { labelOf } from "../http-request.ts";
 import { ID_NAME } from "./offers.ts";
 import { NOT_RECORDED } from "./script-file.ts";
@@ -23,18 +24,12 @@ export function uncalledAmong(
   requests: readonly Pick<RecordedStep, "method" | "path" | "onlyIfStored">[],
 ): string[] {
   const partsOf = (text: string): string[] => text.toLowerCase().split(/[ /]+/).filter(Boolean);
-  const patterns = routes
-    .map((route) => ({
-      route,
-      parts: partsOf(route.replace(/^ANY /, ": ").replace(/\/\*$/, "")),
-      hasRest: route.endsWith("/*"),
-    }))
-    .sort(
-      (a, b) =>
-        b.parts.length - a.parts.length ||
-        Number(a.hasRest) - Number(b.hasRest) ||
-        a.route.split(":").length - b.route.split(":").length,
-    );
+  const all = routes.map((route) => ({
+    route,
+    parts: partsOf(route.replace(/^ANY /, ": ").replace(/\/\*$/, "")),
+    hasRest: route.endsWith("/*"),
+  }));
+  const patterns = sortedBy(all, (each) => [-each.parts.length, each.hasRest, each.route.split(":").length]);
   const called = new Set(
     requests
       .filter(({ onlyIfStored }) => onlyIfStored !== true)

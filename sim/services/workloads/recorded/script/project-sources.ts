@@ -6,9 +6,10 @@ import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { tryOr } from "../../../../engine/kernel/try-or.ts";
 import { ignoredAmong } from "../../../../engine/files/git-ignore.ts";
 import { groupBy, memoized } from "../../../../engine/kernel/collections.ts";
+import { tryJson } from "../../../../engine/text/try-json.ts";
 import { basename, hostPath, join, relative } from "../../../nodejs/host/paths.ts";
 import { oxc } from "../../../nodejs/program/transform/syntax.ts";
-import { stemOf } from "../../openapi/json.ts";
+import { fieldsOf, stemOf } from "../../openapi/json.ts";
 
 export interface Sources {
   /** Whether the sources contain exactly this text, as whole words. */
@@ -129,12 +130,8 @@ export function readSources({ folders, recording, countsTests = false, loaded }:
 /** Returns the package name, since a service is often named after its resource. Omits the scope, which may be a person's user name. */
 function packageNameIn(path: string): string[] {
   if (basename(path) !== "package.json") return [];
-  try {
-    const { name } = JSON.parse(textOf(path).trim()) as { name?: unknown };
-    return typeof name === "string" ? [name.replace(/^@.*\//, "")] : [];
-  } catch {
-    return [];
-  }
+  const { name } = fieldsOf(tryJson(textOf(path).trim()));
+  return typeof name === "string" ? [name.replace(/^@.*\//, "")] : [];
 }
 
 /** Checks a name whole or part by part, since programs compose names such as `createOneNote`, `note_ids` or `notes.list`. */

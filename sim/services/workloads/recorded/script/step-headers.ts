@@ -2,7 +2,7 @@
 import { unescape } from "node:querystring";
 import { isCommon } from "../../../../engine/text/secret-names.ts";
 import { CSRF } from "../../login-visit.ts";
-import { type Fields, textOf } from "../../openapi/json.ts";
+import { type Fields, filterFields, textOf } from "../../openapi/json.ts";
 import { isOnSocket } from "../../sockets/methods.ts";
 import { isRead } from "../http-request.ts";
 import type { Attributed } from "./accounts.ts";
@@ -47,9 +47,7 @@ export function headersOf(
   isOffered: (text: string) => boolean,
 ): Fields {
   const { accept, "content-type": type, cookie, origin, ...others } = request.headers;
-  const headers: Record<string, unknown> = Object.fromEntries(
-    Object.entries(others).filter(([name]) => !DROPPED_PREFIX.test(name) && !DROPPED_HEADERS.has(name)),
-  );
+  const headers = filterFields(others, (_, name) => !DROPPED_PREFIX.test(name) && !DROPPED_HEADERS.has(name));
   if (accept !== undefined && !isLikeDefault(textOf(accept), reply)) headers["accept"] = accept;
   // Bodies are sent as UTF-8, whatever they were recorded in.
   const media = textOf(type).replace(/; *charset=[^;]*/i, "");

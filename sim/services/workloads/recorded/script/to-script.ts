@@ -1,5 +1,5 @@
 /** Condenses recorded requests into a script: links values to earlier responses, drops repeats, and separates the sign-in. */
-import { groupBy } from "../../../../engine/kernel/collections.ts";
+import { groupBy, reachableFrom } from "../../../../engine/kernel/collections.ts";
 import { noteOf } from "../../generated-workload.ts";
 import { CSRF } from "../../login-visit.ts";
 import { leavesOf, textOf } from "../../openapi/json.ts";
@@ -445,9 +445,8 @@ function withOthers(
   const byName = new Map(all.map(({ step }) => [step.name, step]));
   const kept = new Set(essential);
   for (const step of others) {
-    const needed = new Set([step]);
-    for (const each of needed) for (const name of sourcesOf(each)) needed.add(byName.get(name) ?? each);
-    const added = [...needed].filter((each) => !kept.has(each));
+    const needed = reachableFrom([step], (each) => sourcesOf(each).flatMap((name) => byName.get(name) ?? []));
+    const added = needed.filter((each) => !kept.has(each));
     if (kept.size + added.length <= STEPS_MAX) for (const each of added) kept.add(each);
   }
   return {
