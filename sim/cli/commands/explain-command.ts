@@ -1,4 +1,3 @@
-import type { Plan } from "../../engine/contract/plan.ts";
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
 import { judgeRun, MISMATCH, savedFailureOf } from "../../engine/shrink/failure.ts";
@@ -96,23 +95,20 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     const callStory = shown.callStory && reporter?.describeCalls(shown.callStory);
     stdout.write(`${JSON.stringify({ ...shown, callStory }, infinityAsText, 2)}\n`);
   } else printLines(stdout, renderReruns(shown, printed ?? shown, describe, page, printedCount));
-  if (!flags.json && !flags.full)
-    printLines(stdout, ["", ...nextLines(...nextStep(word, flags, plan), page)]);
+  // `verify` needs a saved plan that records its failure, so any other plan is shrunk first.
+  const [text, command] =
+    savedFailureOf(plan) === undefined
+      ? ["A smaller run has a shorter explanation:", replayLine(word, flags).replace(" replay ", " shrink ")]
+      : [
+          "After you have changed the code, check your fix:",
+          commandLine(["npx", "cache-sim", "verify", word]),
+        ];
+  if (!flags.json && !flags.full) printLines(stdout, ["", ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };
   const problems = await writeExplainedPage(flags.html, explanation, options);
   printLines(stderr, problems);
   return problems.length === 0 ? EXIT.ok : EXIT.usage;
-}
-
-/** `verify` needs a saved plan that records its failure, so any other plan is shrunk first. */
-function nextStep(word: string, flags: ExplainFlags, plan: Plan): [text: string, command: string] {
-  return savedFailureOf(plan) === undefined
-    ? [
-        "A smaller run has a shorter explanation. To shrink this one:",
-        replayLine(word, flags).replace(" replay ", " shrink "),
-      ]
-    : ["After you have changed the code, check your fix:", commandLine(["npx", "cache-sim", "verify", word])];
 }
 
 /** Writes Infinity as a string, because `JSON.stringify` would turn it into null. */

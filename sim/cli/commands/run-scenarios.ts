@@ -54,7 +54,9 @@ export async function runScenarios(
   const { stdout, stderr } = process;
   const hasSeeds = process.argv.some((word) => /^--seeds?(?:=|$)/.test(word));
   const usual = { hasTrials: true, workers: executor, budget, ...pairListing(flags, words, hasSeeds) };
-  let prepared = await prepare(context, flags, words, usual);
+  let prepared = await (words.length > 0
+    ? prepareCampaign(context, flags, words, usual)
+    : (await import("./bare-run.ts")).prepareBareRun(context, flags, usual));
   const { registry, invariantFiles } = prepared;
   const hasServices = registry.systems.some(({ machines }) => machines !== undefined);
   prepareFolders(flags);
@@ -155,17 +157,6 @@ function printClosing(
   printLines(process.stdout, closing);
 }
 
-async function prepare(
-  context: CliContext,
-  flags: RunFlags,
-  words: readonly string[],
-  usual: UsualJobs,
-): Promise<PreparedCampaign> {
-  if (words.length > 0) return prepareCampaign(context, flags, words, usual);
-  // Telling scenarios from studies needs code that other runs should not have to load.
-  return (await import("./bare-run.ts")).prepareBareRun(context, flags, usual);
-}
-
 function scenarioNaming({ jobs, outline = jobs }: PreparedCampaign, { full, shard }: RunFlags, cwd: string) {
   return {
     // A shard may have no seed of a scenario even if it runs to its end.
@@ -183,38 +174,23 @@ function nextStepLines(
 ): string[] {
   const lines = findingNextLines(shown, page);
   if (lines.length > 0 || flags.shard !== undefined) return lines;
-  function suggest(text: string, old: RegExp, ...added: string[]): string[] {
+  function suggest(text: string, flag: string, value: string): string[] {
+    const isOld = (word = ""): boolean => word === flag || `${word}s` === flag;
     const words = argv.slice(2).flatMap((word) => word.split(/(?<=^--[\w-]+)=/));
-    const kept = words.filter((word, at) => !old.test(word) && !old.test(words[at - 1] ?? ""));
-    return nextLines(text, commandLine(["npx", "cache-sim", ...kept, ...added]), page);
+    const kept = words.filter((word, at) => !isOld(word) && !isOld(words[at - 1]));
+    return nextLines(text, commandLine(["npx", "cache-sim", ...kept, flag, value]), page);
   }
   const { rows, stoppedBy } = shown.document;
-  if (stoppedBy === "time")
-    return suggest(
-      "To search for longer:",
-      /^--time-?budget$/i,
-      "--time-budget",
-      `${Math.ceil((flags.timeBudget ?? 0) / 15_000)}m`,
-    );
+  const longer = `${Math.ceil((4 * (flags.timeBudget ?? 0)) / 60_000)}m`;
+  if (stoppedBy === "time") return suggest("To search for longer:", "--time-budget", longer);
   // The seeds of a service's searches are pairs of requests, which have all been tried.
   if (rows.length > 0 && rows.every(({ scenario }) => isTrialScenario(scenario))) {
-    const command = commandLine([
-      "npx",
-      "cache-sim",
-      "run",
-      "--system",
-      flags.system ?? "",
-      "--time-budget",
-      "2m",
-    ]);
-    return argv.some(isTrialScenario)
-      ? nextLines("To look for the other kinds of bugs too:", command, page)
-      : [];
+    if (!argv.some(isTrialScenario)) return [];
+    const words = ["npx", "cache-sim", "run", "--system", flags.system ?? "", "--time-budget", "2m"];
+    return nextLines("To look for the other kinds of bugs too:", commandLine(words), page);
   }
   const last = flags.seeds.last + Math.max(20, 4 * countSeeds(flags.seeds));
-  return last > SEEDS_MAX
-    ? []
-    : suggest("To try more seeds:", /^--seeds?$/, "--seeds", `${flags.seeds.last + 1}..${last}`);
+  return last > SEEDS_MAX ? [] : suggest("To try more seeds:", "--seeds", `${flags.seeds.last + 1}..${last}`);
 }
 
 /** A command that selects pairs by their numbers or by their code lists them all at once. */
