@@ -7,7 +7,11 @@ import type { PolicyKit } from "../policy-kit.ts";
  * @returns a function that cancels the copy, for when the peer is gone. Records received so far are kept.
  */
 export function takeAll(
-  { clock, timing, onStop }: PolicyKit,
+  {
+    clock,
+    timing,
+    onStop,
+  }: Pick<PolicyKit, "clock" | "onStop"> & { readonly timing: { readonly retryMsMax: number } },
   pulls: Pulls,
   peer: string,
   onTaken: () => void,

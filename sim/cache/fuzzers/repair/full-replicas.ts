@@ -141,7 +141,7 @@ export function checkHandoverToFullNode(pick: RandomInt): string | null {
   const pulls = createPulls(host);
   let timesTaken = 0;
   pair.isLossy = pick(2) === 0;
-  takeAll(pulls, PEER, { clock, retryMs: RETRY_MS, onStop() {} }, () => timesTaken++);
+  takeAll({ clock, timing: { retryMsMax: RETRY_MS }, onStop() {} }, pulls, PEER, () => timesTaken++);
   for (let round = 0; round < 2 * ROUNDS; round++) {
     if (!run()) return "a node pulled from a peer without end";
     const [missed] = lacking();

@@ -44,9 +44,9 @@ export function checkPullCompleteness(pick: RandomInt): Promise<string | null> {
       };
       waiters.push(waiter);
       waiter.giveUp = takeAll(
+        { clock, timing: { retryMsMax: RETRY_MS }, onStop: kit.onStop },
         pulls,
         GIVER,
-        { clock, retryMs: RETRY_MS, onStop: kit.onStop },
         judged(onTaken),
       );
     }
