@@ -72,10 +72,10 @@ export function serve(
 
   /** Enforces the operation's deadline on the client side, because the server applies its deadline to each command separately. */
   function sendWithin(deadlineMs: number): Send {
-    return (commands, replies) =>
+    return (commands, replies = []) =>
       new Promise((resolve, reject) => {
         const ask = idle.pop() ?? createRedisClient(sockets, PORT);
-        const limit = after(clock, Math.max(1, Math.floor(deadlineMs)), resolve);
+        const limit = after(clock, Math.max(1, Math.floor(deadlineMs)), () => resolve(replies));
         void ask
           .pipeline(commands, (reply) => replies.push(reply))
           .then(
@@ -84,7 +84,7 @@ export function serve(
           )
           .finally(() => {
             limit.cancel();
-            resolve();
+            resolve(replies);
           });
       });
   }

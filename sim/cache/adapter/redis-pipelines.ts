@@ -15,9 +15,9 @@ import type { RedisReply } from "./redis-client.ts";
 
 /**
  * Sends the commands in one write, and appends their replies to `replies` until all have arrived, the deadline passes or the
- * connection fails.
+ * connection fails. Resolves with `replies`.
  */
-export type Send = (commands: readonly (readonly string[])[], replies: RedisReply[]) => Promise<void>;
+export type Send = (commands: readonly string[][], replies?: RedisReply[]) => Promise<RedisReply[]>;
 
 const SCRIPT = `local replies = {}
 for at, key in ipairs(KEYS) do
@@ -102,9 +102,7 @@ async function transact(key: string, input: TransactionInput, send: Send): Promi
     as === "script"
       ? [["EVAL", SCRIPT, String(keys.length), ...keys, ...added]]
       : [["MULTI"], ...queued, ["EXEC"]];
-  const replies: RedisReply[] = [];
-  await send(commands, replies);
-  const last = replies[commands.length - 1];
+  const last = (await send(commands))[commands.length - 1];
   if (last === undefined || "error" in last) return { result: resultOf(last), error: codeOf(last) };
   const { items = [] } = last;
   const error = items.find((item) => typeof item === "string" && !/^(?: |OK$|ERR no such key)/.test(item));
@@ -133,9 +131,7 @@ async function readClock(key: string, { as }: TransactionInput, send: Send): Pro
           ["PERSIST", counter],
           ["EXEC"],
         ];
-  const replies: RedisReply[] = [];
-  await send(commands, replies);
-  const last = replies[commands.length - 1];
+  const last = (await send(commands))[commands.length - 1];
   if (last === undefined || "error" in last) return { result: resultOf(last), error: codeOf(last) };
   const [count, time, , expiryMs] = last.items ?? [];
   if (typeof count !== "number") return { result: "indeterminate", error: codeOf({ error: String(count) }) };
@@ -160,9 +156,7 @@ async function writeAndPublish(
   const { value } = request.input as TransactionInput;
   const counter = `${API_NAMESPACE} transaction ${request.key} published`;
   const commands = [["MULTI"], ["PUBLISH", CHANNEL, value], ["INCR", counter], ["EXEC"]];
-  const replies: RedisReply[] = [];
-  await send(commands, replies);
-  const exec = replies[commands.length - 1];
+  const exec = (await send(commands))[commands.length - 1];
   if (exec === undefined) return { result: "indeterminate", error: codeOf(exec) };
   const count = "error" in exec ? exec.error : exec.items?.[1];
   const write = typeof count === "number" ? exec : { error: String(count) };

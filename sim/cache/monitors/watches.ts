@@ -13,7 +13,7 @@ import { sharedInRun } from "../adapter/shared-in-run.ts";
 import { hasFault, isRegular } from "../adapter/uses.ts";
 import { checkedIn, mistakeIn, stateIn } from "../adapter/cache-states.ts";
 import { type Incarnation, isJoining, LOG_SLACK_BYTES } from "../adapter/incarnation.ts";
-import { createStatusWatch, reportsStatus } from "../adapter/cache-status.ts";
+import { StatusWatch, reportsStatus } from "../adapter/cache-status.ts";
 import type { Holdings } from "./holdings.ts";
 import { watchJournal } from "./wal-size.ts";
 import { createChangeWatch } from "./change-watch.ts";
@@ -92,7 +92,7 @@ function monitorOf(incarnation: Incarnation, isFull: boolean): NodeMonitor | nul
 }
 
 function withStatus(watches: Watches): Watches {
-  const status = createStatusWatch();
+  const status = new StatusWatch();
   const { journal } = watches;
   return {
     ...watches,

@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from "vitest";
-import { createStatusWatch } from "../../../sim/cache/adapter/cache-status.ts";
+import { StatusWatch } from "../../../sim/cache/adapter/cache-status.ts";
 import { createCache, DiskError } from "../../../src/index.ts";
 
 const reject = (): Promise<never> => Promise.reject(new DiskError("disk-full", "no space"));
@@ -10,7 +10,7 @@ test.each([
 ])(
   "an append to a full disk counts as $rejectedWrites rejected writes if compaction $compaction",
   async ({ replace, rejectedWrites }) => {
-    const [watch, cache] = [createStatusWatch(), createCache()];
+    const [watch, cache] = [new StatusWatch(), createCache()];
     onTestFinished(() => cache.stop());
     watch.started(cache);
     const disk = watch.counted({ read: reject, append: reject, sync: async () => {}, replace });

@@ -3,7 +3,7 @@
  * fuzzers test one feature each, while this one combines them. A single program makes all calls, so it knows exactly what each
  * must return.
  */
-import { type Clock, ms } from "@phyxius/clock";
+import type { Clock } from "@phyxius/clock";
 import { type Cache, openCache } from "../../../../src/index.ts";
 import { messageOf } from "../../../../src/base/errors.ts";
 import type { CacheSetup } from "../../../../src/node/setup.ts";
@@ -15,13 +15,12 @@ import { busy, leftOver, unhealthy, unread, unrepaired, unsettled } from "./quie
 import { Cluster } from "./cluster.ts";
 import { disturb } from "./disturb.ts";
 import { createFollowers, type Followers } from "./following.ts";
-import { createModel, type Model } from "./model.ts";
 import { crowd, passLock, timeLeft } from "./one-key.ts";
 import { getCutOff, TTLS_MS, useKeys } from "./operations.ts";
 import { race } from "./race.ts";
 import { recover } from "./recovery.ts";
-import { drawNode, eventually, partOf, type Session } from "./session.ts";
-import { drawWorld, type EventName, skewMsOf, SLEEP_MS_MAX, STALE_MS, worldText } from "./world.ts";
+import { drawNode, eventually, partOf, Session } from "./session.ts";
+import { drawWorld, type EventName, STALE_MS, worldText } from "./world.ts";
 
 export const STEPS = 32;
 /** The number of steps in a test with long values, where each step is expensive. */
@@ -74,23 +73,7 @@ export async function compareWithModel({
   const world = drawWorld(policy, draw.at("world"));
   const cluster = new Cluster(world, { clock, pick: createPick(id), open });
   await cluster.startAll();
-  const model: Model = createModel((ttlMs) => earlyMs(session, ttlMs));
-  const session: Session = {
-    world,
-    cluster,
-    model,
-    clock,
-    pass: (durationMs) => clock.sleep(ms(durationMs)),
-    namespaces: new Map(),
-    happened: new Set(),
-    versions: new Map(),
-    cutOff: null,
-    sleptMs: 0,
-    setBackMs: 0,
-    lastNumber: 0,
-    lastToken: 0,
-    trail: [],
-  };
+  const session = new Session(world, cluster, clock);
   const followers = createFollowers(session);
   try {
     await takeSteps(session, draw.at("step"), followers);
@@ -102,18 +85,6 @@ export async function compareWithModel({
     followers.end();
     await cluster.stop();
   }
-}
-
-/**
- * Returns how early a value may expire. Each transfer shortens a relative TTL by the latency plus 0.4% of the time since the last
- * message, and a record may be transferred many times.
- */
-function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
-  const { isRelative, latencyMs } = world;
-  const transfers = 10;
-  return isRelative
-    ? transfers * (latencyMs + 1 + 0.004 * (ttlMs + Math.min(sleptMs, SLEEP_MS_MAX)))
-    : 2 * skewMsOf(world);
 }
 
 async function takeSteps(session: Session, draws: Draw, followers: Followers): Promise<void> {

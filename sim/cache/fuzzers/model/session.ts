@@ -1,33 +1,51 @@
 /** The state that all steps of a model test share. */
-import type { Clock } from "@phyxius/clock";
+import { type Clock, ms } from "@phyxius/clock";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { Cache, KeyedOperations, OperationOptions } from "../../../../src/index.ts";
 import { majorityOf } from "../../../../src/replication/membership/placement.ts";
 import type { Draw } from "../../../engine/kernel/draw.ts";
 import { must, SPARE_MS } from "../../workload/api/api-call.ts";
 import type { Cluster } from "./cluster.ts";
-import type { Model, Span } from "./model.ts";
-import type { EventName, World } from "./world.ts";
+import { type Model, type Span, createModel } from "./model.ts";
+import { type EventName, type World, skewMsOf, SLEEP_MS_MAX } from "./world.ts";
 
-export interface Session {
+export class Session {
   readonly world: World;
   readonly cluster: Cluster;
-  readonly model: Model;
+  readonly model: Model = createModel((ttlMs) => earlyMs(this, ttlMs));
   /** The machine's clock, without the shifts applied to the nodes' clocks. */
   readonly clock: Clock;
-  readonly pass: (durationMs: number) => Promise<void>;
+  readonly pass = (durationMs: number): Promise<void> => this.clock.sleep(ms(durationMs));
   /** Each node's `Namespace` object. It is reused, as in a real application, because it remembers the namespace's last clear. */
-  readonly namespaces: Map<Cache, KeyedOperations>;
-  readonly happened: Set<EventName>;
+  readonly namespaces = new Map<Cache, KeyedOperations>();
+  readonly happened = new Set<EventName>();
   /** The value read for each key and version, to check that a version identifies a single write. */
-  readonly versions: Map<string, unknown>;
+  readonly versions = new Map<string, unknown>();
   /** The node that is currently partitioned from all others, if any. */
-  cutOff: string | null;
-  sleptMs: number;
-  setBackMs: number;
-  lastNumber: number;
-  lastToken: number;
-  readonly trail: string[];
+  cutOff: string | null = null;
+  sleptMs = 0;
+  setBackMs = 0;
+  lastNumber = 0;
+  lastToken = 0;
+  readonly trail: string[] = [];
+
+  constructor(world: World, cluster: Cluster, clock: Clock) {
+    this.world = world;
+    this.cluster = cluster;
+    this.clock = clock;
+  }
+}
+
+/**
+ * Returns how early a value may expire. Each transfer shortens a relative TTL by the latency plus 0.4% of the time since the last
+ * message, and a record may be transferred many times.
+ */
+function earlyMs({ world, sleptMs }: Session, ttlMs: number): number {
+  const { isRelative, latencyMs } = world;
+  const transfers = 10;
+  return isRelative
+    ? transfers * (latencyMs + 1 + 0.004 * (ttlMs + Math.min(sleptMs, SLEEP_MS_MAX)))
+    : 2 * skewMsOf(world);
 }
 
 export const TAGS = ["x", "y"];

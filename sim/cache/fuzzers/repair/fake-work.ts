@@ -19,15 +19,22 @@ interface Work {
   last: number | null;
 }
 
-interface FakeIncarnation {
+class FakeIncarnation {
   readonly node: string;
   readonly incarnation: number;
   /** How far this incarnation's monotonic clock is ahead of the real node's. */
   readonly aheadMs: number;
-  readonly works: Work[];
-  readonly nextRequest: () => number;
+  readonly works: Work[] = [];
+  nextRequest = (): number => ++this.requests;
   /** For each incarnation of another node, the highest request number that this one ignores. */
-  readonly ignored: Map<FakeIncarnation, number>;
+  readonly ignored = new Map<FakeIncarnation, number>();
+  private requests = 0;
+
+  constructor(node: string, incarnation: number, aheadMs: number) {
+    this.node = node;
+    this.incarnation = incarnation;
+    this.aheadMs = aheadMs;
+  }
 }
 
 export class FakeWork {
@@ -41,14 +48,8 @@ export class FakeWork {
     const { pick, kit } = stage;
     this.stage = stage;
     this.linkDelays = linkDelays;
-    this.own = {
-      node: SELF,
-      incarnation: 1,
-      aheadMs: 0,
-      works: [],
-      nextRequest: () => kit.rpc.nextRequest(),
-      ignored: new Map(),
-    };
+    this.own = new FakeIncarnation(SELF, 1, 0);
+    this.own.nextRequest = () => kit.rpc.nextRequest();
     this.incarnations = [this.own, ...kit.peers.map((peer) => drawIncarnation(pick, peer, 1))];
     stage.onSend((to, message) => {
       if (message.type !== "policy" || !isBarrier(message)) return;
@@ -150,13 +151,5 @@ export class FakeWork {
 }
 
 function drawIncarnation(pick: RandomInt, node: string, incarnation: number): FakeIncarnation {
-  let requests = 0;
-  return {
-    node,
-    incarnation,
-    aheadMs: pick(3) * pick(100_000),
-    works: [],
-    nextRequest: () => ++requests,
-    ignored: new Map(),
-  };
+  return new FakeIncarnation(node, incarnation, pick(3) * pick(100_000));
 }

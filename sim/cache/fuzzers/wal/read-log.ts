@@ -29,11 +29,11 @@ const ENTRIES_MAX = 16;
 /** A value size at which the entry's length needs three bytes. */
 const LARGE_BYTES = 70_000;
 
-interface Journal {
-  readonly entries: Uint8Array[];
-  incarnationState: IncarnationState;
-  readonly records: Map<string, CacheRecord>;
-  readonly votes: Set<string>;
+class Journal {
+  readonly entries: Uint8Array[] = [];
+  incarnationState: IncarnationState = firstIncarnationState();
+  readonly records = new Map<string, CacheRecord>();
+  readonly votes = new Set<string>();
 }
 
 export function checkReadJournals(pick: RandomInt): Promise<string | null> {
@@ -63,14 +63,9 @@ export function checkReadJournals(pick: RandomInt): Promise<string | null> {
 
 function drawJournal(pick: RandomInt, trail: string[]): Journal {
   const format = createLogFormat();
-  const incarnationState = firstIncarnationState();
-  const journal: Journal = {
-    entries: [format.nodeState(incarnationState)],
-    incarnationState,
-    records: new Map(),
-    votes: new Set(),
-  };
+  const journal = new Journal();
   const { entries, records, votes } = journal;
+  entries.push(format.nodeState(journal.incarnationState));
   const written: CacheRecord[] = [];
   for (let left = pick(ENTRIES_MAX); left > 0; left--) {
     const way = written.length === 0 ? 0 : pick(6);
