@@ -1,5 +1,5 @@
 import { formatByName, type HistoryFormat } from "../../sim/engine/check/formats/history-format.ts";
-import { createFrontierSearch } from "../../sim/engine/check/model-search/frontier-search.ts";
+import { FrontierSearch } from "../../sim/engine/check/model-search/frontier-search.ts";
 import { modelByName } from "../../sim/engine/check/models/index.ts";
 import type { Model } from "../../sim/engine/check/models/model.ts";
 
@@ -31,7 +31,7 @@ function afterWritesAtOnce(name: string, f: string, count: number) {
     if (call === null) throw new Error("a write says something");
     return { call: automaton.callNumber(call), ...places };
   });
-  const search = createFrontierSearch({ automaton, operations });
+  const search = new FrontierSearch({ automaton, operations });
   search.advance(STEPS);
   globalThis.gc?.();
   const usedMib = (process.memoryUsage().heapUsed - before) / MIB;

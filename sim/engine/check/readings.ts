@@ -1,5 +1,5 @@
 import type { HistoryReport, HistoryVerdict } from "./check-history.ts";
-import { HistoryProblem } from "./formats/history-problem.ts";
+import { attempt, HistoryProblem } from "./formats/history-problem.ts";
 import type { Disorder, Order } from "./formats/remarks.ts";
 import type { Model } from "./models/model.ts";
 
@@ -100,15 +100,6 @@ const VERDICTS: Readonly<Record<WithVerdict["report"]["verdict"], string>> = {
   violation: "a violation",
   unknown: "not decided",
 };
-
-function attempt<T>(judge: () => T): T | HistoryProblem {
-  try {
-    return judge();
-  } catch (error) {
-    if (error instanceof HistoryProblem) return error;
-    throw error;
-  }
-}
 
 /**
  * The alternative of ordering events by timestamp instead of by line.

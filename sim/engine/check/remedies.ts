@@ -1,4 +1,4 @@
-import { HistoryProblem } from "./formats/history-problem.ts";
+import { attempt, HistoryProblem } from "./formats/history-problem.ts";
 import type { Data, RecordedOperation } from "./formats/recorded-history.ts";
 import { type Judging, judgeObject, prepare } from "./judge-object.ts";
 import { STEPS_USUAL } from "./model-search/decide.ts";
@@ -31,13 +31,9 @@ export function remediesFor(
   const budget = { ...judging.budget, stepsMax: tried };
   const { dialect } = judging;
   const isRight = (other: Partial<Judging>): boolean => {
-    try {
-      return judgeObject(operations, { ...judging, ...other, budget }).finding === null;
-    } catch (error) {
-      // The history is invalid under these options, so they are no remedy.
-      if (error instanceof HistoryProblem) return false;
-      throw error;
-    }
+    const judged = attempt(() => judgeObject(operations, { ...judging, ...other, budget }));
+    // If the history is invalid under these options, they are no remedy.
+    return !(judged instanceof HistoryProblem) && judged.finding === null;
   };
   const remedies: Remedy[] = [];
   const initial = firstValues(operations, judging).find((value) => isRight({ initial: value }));

@@ -25,3 +25,13 @@ export function toProblems(file: string, error: unknown): Loaded<never> {
   const { line, column, message } = error;
   return failed([{ file, position: line === 0 ? null : { line, column }, path: "", message }]);
 }
+
+/** Returns a {@link HistoryProblem} instead of throwing it. */
+export function attempt<T>(work: () => T): T | HistoryProblem {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof HistoryProblem) return error;
+    throw error;
+  }
+}

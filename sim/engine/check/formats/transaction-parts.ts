@@ -1,5 +1,4 @@
 import type { Data } from "./recorded-history.ts";
-import { HistoryProblem } from "./history-problem.ts";
 
 /** One read or write within a transaction. */
 export interface Part {
@@ -79,12 +78,4 @@ export function isGuardedInsert(f: string, input: Data): boolean {
   const [, last] = input;
   const ids = Array.isArray(last) && last.length === 2 ? last : input;
   return ids.filter((id) => id === null).length === 1;
-}
-
-export function transactionProblem(line: number): HistoryProblem {
-  return new HistoryProblem(
-    line,
-    "these are transactions, which read and write several keys at once: they are not judged here, where each " +
-      "operation is about one object; checkRecording of cache-sim/sim judges them",
-  );
 }

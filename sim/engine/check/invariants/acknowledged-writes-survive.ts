@@ -1,8 +1,8 @@
 import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
-import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
-import { runningBest, lastCalledOf } from "../register/running-best.ts";
+import { effectEndUs, expiryAllowanceUs } from "../operation-times.ts";
+import { absencesOf, lastCalledOf } from "../register/running-best.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
 import { defineInvariant, checkKeys, type Counterexample } from "../counterexample.ts";
@@ -39,52 +39,38 @@ export const acknowledgedWritesSurvive = defineInvariant({
         ({ kind, result, callUs }) => kind === "get" && result === "ok" && callUs >= settleUs,
       );
       if (reads.length === 0) return null;
-      const loss = findLoss(operations, reads.sort(compareByTime), allowanceUs);
-      return loss && describe(key, loss);
+      return findLoss(key, operations, reads.sort(compareByTime), allowanceUs);
     });
   },
 });
 
-interface Loss {
-  readonly write: Operation;
-  readonly read: Operation;
-  /** The write of the older value that the read found, or null if the read missed. */
-  readonly older: Operation | null;
-}
-
 function findLoss(
+  key: string,
   operations: readonly Operation[],
   reads: readonly Operation[],
   allowanceUs: number,
-): Loss | null {
+): Counterexample | null {
   const found = new Set(reads.map(({ value }) => value));
   const writes = operations.filter(({ kind, result }) => kind === "set" && result === "ok");
   const writeOf = new Map<string | null, Operation>();
   for (const write of writes) if (found.has(write.value)) writeOf.set(write.value, write);
 
   const lastCalled = lastCalledOf(writes);
-  const absentFrom = (operation: Operation): number => absentFromUs(operation, allowanceUs);
-  const excuses = operations.filter((operation) => absentFrom(operation) < Number.POSITIVE_INFINITY);
-  const lastExcuse = runningBest(excuses, absentFrom, effectEndUs);
+  const lastExcuse = absencesOf(operations, allowanceUs);
   for (const read of reads) {
     const write = lastCalled.below(read.callUs);
     if (write === null) continue;
     const excuse = lastExcuse.upTo(read.returnUs);
     if (excuse !== null && effectEndUs(excuse) >= write.callUs) continue;
-    if (read.value === null) return { write, read, older: null };
+    if (read.value === null) return describe(key, write, read, null);
     const older = writeOf.get(read.value);
-    if (older !== undefined && older.returnUs < write.callUs) return { write, read, older };
+    if (older !== undefined && older.returnUs < write.callUs) return describe(key, write, read, older);
   }
   return null;
 }
 
-/** The earliest time at which an operation may make the key absent, or `Infinity` if it never does. */
-function absentFromUs(operation: Operation, allowanceUs: number): number {
-  if (operation.kind === "get" || operation.result === "fail") return Number.POSITIVE_INFINITY;
-  return operation.kind === "delete" ? operation.callUs : expiresFromUs(operation, allowanceUs);
-}
-
-function describe(key: string, { write, read, older }: Loss): Counterexample {
+/** @param older the write of the older value that the read found, or null if the read missed */
+function describe(key: string, write: Operation, read: Operation, older: Operation | null): Counterexample {
   const found = older === null ? "nothing" : `the older ${quoted(older.value ?? "")}`;
   return {
     summary:

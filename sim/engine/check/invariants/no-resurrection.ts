@@ -19,25 +19,12 @@ export const noResurrection = defineInvariant({
   summary: "Once a delete is acknowledged, no get returns a value that was written before that delete.",
   // Clocks matter because a tombstone is dropped after a grace period, which each machine measures by its own clock.
   dependsOnClocks: "indirectly",
-  check: ({ history }) =>
-    checkKeys(history, (operations, key) => {
-      const deletes = operations.filter(({ kind, result }) => kind === "delete" && result === "ok");
-      if (deletes.length === 0) return null;
-      const resurrection = findResurrection(operations, deletes);
-      return resurrection && describe(key, resurrection);
-    }),
+  check: ({ history }) => checkKeys(history, findResurrection),
 });
 
-interface Resurrection {
-  readonly write: Operation;
-  readonly removal: Operation;
-  readonly read: Operation;
-}
-
-function findResurrection(
-  operations: readonly Operation[],
-  deletes: readonly Operation[],
-): Resurrection | null {
+function findResurrection(operations: readonly Operation[], key: string): Counterexample | null {
+  const deletes = operations.filter(({ kind, result }) => kind === "delete" && result === "ok");
+  if (deletes.length === 0) return null;
   const writes = new Map<string | null, Operation>();
   for (const operation of operations) {
     if (operation.kind === "set" && operation.result !== "fail") writes.set(operation.value, operation);
@@ -47,12 +34,12 @@ function findResurrection(
     const removal = lastCalled.below(read.callUs);
     const write = writes.get(read.value);
     if (removal === null || write === undefined || !certainlyBefore(write, removal)) continue;
-    return { write, removal, read };
+    return describe(key, write, removal, read);
   }
   return null;
 }
 
-function describe(key: string, { write, removal, read }: Resurrection): Counterexample {
+function describe(key: string, write: Operation, removal: Operation, read: Operation): Counterexample {
   return {
     summary:
       `${placed(read)} found ${quoted(read.value ?? "")} in ${quoted(key)}, which ${named(removal)} had removed: ` +

@@ -2,11 +2,11 @@ import { countingReads } from "../decisive-reads.ts";
 import type { Operation } from "../../contract/history.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
 import { compareByTime, inTimeOrder } from "../certificate.ts";
-import { effectEndUs, expiresFromUs, expiryAllowanceUs } from "../operation-times.ts";
+import { effectEndUs, expiryAllowanceUs } from "../operation-times.ts";
 import { withoutConditions } from "../register/as-register.ts";
 import type { RegisterOperation } from "../register/register-operation.ts";
 import { gatherClusters } from "../register/register-zones.ts";
-import { type RunningBest, runningBest, lastCalledOf } from "../register/running-best.ts";
+import { absencesOf, lastCalledOf } from "../register/running-best.ts";
 import { touchesOfNothing } from "../register/touches-of-nothing.ts";
 import { time } from "../../text/time-text.ts";
 import { named, placed, quoted } from "../wording.ts";
@@ -64,14 +64,6 @@ function checkKey(key: string, all: readonly RegisterOperation[], run: RunRecord
     return stale(key, get, found, before);
   }
   return null;
-}
-
-/** Indexes the deletes and expiring sets by the earliest time at which each may make the key absent. */
-function absencesOf(writes: readonly Operation[], allowanceUs: number): RunningBest<Operation> {
-  const absentFromUs = (write: Operation): number =>
-    write.kind === "delete" ? write.callUs : expiresFromUs(write, allowanceUs);
-  const able = writes.filter((write) => absentFromUs(write) < Number.POSITIVE_INFINITY);
-  return runningBest(able, absentFromUs, effectEndUs);
 }
 
 /** Describes a read of a value that was never written, or was written only after the read. */

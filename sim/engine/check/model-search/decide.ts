@@ -1,5 +1,5 @@
 import { createDepthFirstSearch } from "./depth-first-search.ts";
-import { createFrontierSearch } from "./frontier-search.ts";
+import { FrontierSearch } from "./frontier-search.ts";
 import { SEARCH_BYTES_USUAL } from "./held-bytes.ts";
 import type { Search, SearchOutcome, SearchProblem } from "./search.ts";
 
@@ -45,7 +45,7 @@ export function decide(
   problem: SearchProblem,
   { stepsMax = STEPS_USUAL, bytesMax = SEARCH_BYTES_USUAL }: SearchBudget = {},
 ): Decision {
-  let searches: readonly Search[] = [createFrontierSearch(problem), createDepthFirstSearch(problem)];
+  let searches: readonly Search[] = [new FrontierSearch(problem), createDepthFirstSearch(problem)];
   let { progress } = searches[0] as Search;
   /** The steps taken by a search that was abandoned. */
   let endedSteps = 0;

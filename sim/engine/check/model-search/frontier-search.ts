@@ -36,11 +36,7 @@ interface Event {
  * - Indeterminate operations with the same call are counted instead of being tracked separately.
  * - Among configurations that differ only in those counts, only the minimal ones are kept.
  */
-export function createFrontierSearch(problem: SearchProblem): Search {
-  return new FrontierSearch(problem);
-}
-
-class FrontierSearch implements Search {
+export class FrontierSearch implements Search {
   steps = 0;
   private readonly automaton: Automaton;
   private readonly operations: readonly SearchedOperation[];
@@ -195,7 +191,7 @@ interface WorkList {
 }
 
 function createWorkList(bit: bigint): WorkList {
-  const known: MinimalCounts = createMinimalCounts();
+  const known = new MinimalCounts();
   const finished: Configuration[] = [];
   const waitingByUse: Configuration[][] = [];
   const seen = new Set<number>();
@@ -233,7 +229,7 @@ function createWorkList(bit: bigint): WorkList {
 /** Clears the slot of a returned operation in each configuration, and drops those that become redundant. */
 function withoutBit(configurations: readonly Configuration[], bit: bigint): Configuration[] {
   const byUse = [...configurations].sort((a, b) => total(a.uses) - total(b.uses));
-  const kept = createMinimalCounts();
+  const kept = new MinimalCounts();
   return byUse.flatMap(({ state, done, uses }) => {
     const rest = done & ~bit;
     return kept.add(`${state} ${rest}`, uses) ? [{ state, done: rest, uses }] : [];
@@ -251,31 +247,28 @@ export type OptionalCounts = readonly number[];
  * Filters configurations that differ only in how many indeterminate operations they used. One that used no more of any kind can
  * do everything that the other can, so only the minimal ones are kept.
  */
-export interface MinimalCounts {
-  /** Records the counts for a configuration's key. Returns false if counts at least as low are already known. */
-  add(name: string, uses: OptionalCounts): boolean;
-  heldBytes(): number;
-}
+class MinimalCounts {
+  private readonly known = new Map<string, OptionalCounts[]>();
+  private bytes = 0;
 
-function createMinimalCounts(): MinimalCounts {
-  const known = new Map<string, OptionalCounts[]>();
-  let bytes = 0;
-  return {
-    heldBytes: () => tableBytes(known.size, bytes),
-    add(name, uses) {
-      const others = known.get(name);
-      if (others === undefined) {
-        bytes += ENTRY_BYTES + stringBytes(name.length) + 2 * OBJECT_BYTES;
-        known.set(name, [uses]);
-        return true;
-      }
-      if (others.some((other) => isWithin(other, uses))) return false;
-      const kept = others.filter((other) => !isWithin(uses, other));
-      kept.push(uses);
-      known.set(name, kept);
+  heldBytes(): number {
+    return tableBytes(this.known.size, this.bytes);
+  }
+
+  /** Records the counts for a configuration's key. Returns false if counts at least as low are already known. */
+  add(name: string, uses: OptionalCounts): boolean {
+    const others = this.known.get(name);
+    if (others === undefined) {
+      this.bytes += ENTRY_BYTES + stringBytes(name.length) + 2 * OBJECT_BYTES;
+      this.known.set(name, [uses]);
       return true;
-    },
-  };
+    }
+    if (others.some((other) => isWithin(other, uses))) return false;
+    const kept = others.filter((other) => !isWithin(uses, other));
+    kept.push(uses);
+    this.known.set(name, kept);
+    return true;
+  }
 }
 
 function isWithin(a: OptionalCounts, b: OptionalCounts): boolean {

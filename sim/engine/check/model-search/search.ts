@@ -1,3 +1,4 @@
+import { memoized } from "../../kernel/collections.ts";
 import type { Automaton } from "./automaton.ts";
 
 export interface SearchProblem {
@@ -56,12 +57,8 @@ export function optionalKinds(operations: readonly SearchedOperation[]): {
   readonly calls: readonly number[];
 } {
   const byCall = new Map<number, number>();
-  const kinds = operations.map((operation) => {
-    if (!isOptional(operation)) return -1;
-    const known = byCall.get(operation.call);
-    if (known !== undefined) return known;
-    byCall.set(operation.call, byCall.size);
-    return byCall.size - 1;
-  });
+  const kinds = operations.map((operation) =>
+    isOptional(operation) ? memoized(byCall, operation.call, () => byCall.size) : -1,
+  );
   return { kinds, calls: [...byCall.keys()] };
 }

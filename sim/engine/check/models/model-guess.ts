@@ -1,6 +1,6 @@
 import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
-import { isGuardedInsert, isTransaction, transactionProblem } from "../formats/transaction-parts.ts";
+import { isGuardedInsert, isTransaction } from "../formats/transaction-parts.ts";
 import { isCompareAndSet, isPair } from "../formats/keyed-values.ts";
 import { isKnownOperation, models, WORKLOAD_OPERATIONS } from "./index.ts";
 import type { Model } from "./model.ts";
@@ -25,13 +25,20 @@ export interface GivenModel {
 /** Operations are tested against the models in batches of this size. Testing them one by one would cost more than the check. */
 const NOTED_MAX = 1000;
 
+const TRANSACTIONS =
+  "these are transactions, which read and write several keys at once: they are not judged here, where each " +
+  "operation is about one object; checkRecording of cache-sim/sim judges them";
+const TRANSFERS =
+  "these are transfers between accounts: whether the balances add up is not judged here, where each operation is " +
+  "about one object; checkRecording of cache-sim/sim judges them";
+
 export function createModelGuess(): ModelGuess {
   const lineOf = new Map<string, number>();
   let transactionLine: number | null = null;
   let candidates = models;
   const noted: RecordedOperation[] = [];
   const odd = createOddOperations();
-  const reads = createUnwrittenShapes();
+  const reads = new UnwrittenShapes();
 
   /** Drops the candidate models that do not fit the buffered operations, and empties the buffer. */
   function sift(): void {
@@ -55,26 +62,18 @@ export function createModelGuess(): ModelGuess {
     choose({ model, initial } = {}) {
       // A user's own model may define transactions itself, so histories with transactions are not rejected for it.
       const isOwn = model !== undefined && !models.includes(model);
-      if (transactionLine !== null && !isOwn) throw transactionProblem(transactionLine);
+      if (transactionLine !== null && !isOwn) throw new HistoryProblem(transactionLine, TRANSACTIONS);
       if (model !== undefined) return model;
       sift();
       const transferLine = lineOf.get("transfer");
       const [first] = candidates;
-      if (transferLine !== undefined) throw bankProblem(transferLine);
+      if (transferLine !== undefined) throw new HistoryProblem(transferLine, TRANSFERS);
       if (first === undefined) throw unknownOperations(lineOf);
       const problem = reads.problemFor(first, initial) ?? odd.problemFor(first);
       if (problem !== null) throw problem;
       return first;
     },
   };
-}
-
-function bankProblem(line: number): HistoryProblem {
-  return new HistoryProblem(
-    line,
-    "these are transfers between accounts: whether the balances add up is not judged here, where each operation is " +
-      "about one object; checkRecording of cache-sim/sim judges them",
-  );
 }
 
 function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem {
@@ -103,63 +102,48 @@ function unknownOperations(lineOf: ReadonlyMap<string, number>): HistoryProblem 
   );
 }
 
-/** Detects reads that return a list or map that nobody writes, which suggests that the object is not a register. */
-export interface UnwrittenShapes {
-  note(operation: RecordedOperation): void;
-  /**
-   * @param initial the initial value of the object
-   * @returns null if the reads are plausible for this model
-   */
-  problemFor(model: Model, initial: Data | undefined): HistoryProblem | null;
-}
-
 /** The structure of a value. Maps with different keys have different shapes, which exposes writes that update only part of a map. */
 type Shape = "list" | "single" | `map ${string}`;
 
 const READS: ReadonlySet<string> = new Set(["read", "get"]);
+const UNWRITTEN_LIST =
+  "a read returns a list, and nobody writes one: perhaps rows of a table, or several versions; say --model set if " +
+  "these are the members of a set, or --model register if it is one value";
+const UNWRITTEN_MAP =
+  "a read returns a map, and nobody writes one with the same names: perhaps balances of accounts, or other rows that " +
+  "change together, which are not judged here; say --model register if it is one value";
 
-function createUnwrittenShapes(): UnwrittenShapes {
-  const written = new Set<Shape>();
-  const read = new Map<Shape, number>();
-  return {
-    note({ f, input, output, line }) {
-      if (READS.has(f)) {
-        const shape = shapeOf(output);
-        if (shape !== null && !read.has(shape)) read.set(shape, line);
-      } else {
-        const values = isCompareAndSet(f) && isPair(input) ? input : [input];
-        for (const value of values) written.add(shapeOf(value) ?? "single");
-      }
-    },
-    problemFor({ isRegister }, initial) {
-      if (!isRegister) return null;
-      for (const [shape, line] of read) {
-        const isUnwritten = shape !== "single" && !written.has(shape) && shapeOf(initial ?? null) !== shape;
-        if (isUnwritten) return shape === "list" ? listProblem(line) : mapProblem(line);
-      }
-      return null;
-    },
-  };
+/** Detects reads that return a list or map that nobody writes, which suggests that the object is not a register. */
+class UnwrittenShapes {
+  private readonly written = new Set<Shape>();
+  private readonly read = new Map<Shape, number>();
+
+  note({ f, input, output, line }: RecordedOperation): void {
+    if (READS.has(f)) {
+      const shape = shapeOf(output);
+      if (shape !== null && !this.read.has(shape)) this.read.set(shape, line);
+    } else {
+      const values = isCompareAndSet(f) && isPair(input) ? input : [input];
+      for (const value of values) this.written.add(shapeOf(value) ?? "single");
+    }
+  }
+
+  /**
+   * @param initial the initial value of the object
+   * @returns null if the reads are plausible for this model
+   */
+  problemFor({ isRegister }: Model, initial: Data | undefined): HistoryProblem | null {
+    if (!isRegister) return null;
+    for (const [shape, line] of this.read) {
+      if (shape === "single" || this.written.has(shape) || shapeOf(initial ?? null) === shape) continue;
+      return new HistoryProblem(line, shape === "list" ? UNWRITTEN_LIST : UNWRITTEN_MAP);
+    }
+    return null;
+  }
 }
 
 function shapeOf(value: Data): Shape | null {
   if (value === null) return null;
   if (Array.isArray(value)) return "list";
   return typeof value === "object" ? `map ${Object.keys(value).sort().join(" ")}` : "single";
-}
-
-function listProblem(line: number): HistoryProblem {
-  return new HistoryProblem(
-    line,
-    "a read returns a list, and nobody writes one: perhaps rows of a table, or several versions; say --model set if " +
-      "these are the members of a set, or --model register if it is one value",
-  );
-}
-
-function mapProblem(line: number): HistoryProblem {
-  return new HistoryProblem(
-    line,
-    "a read returns a map, and nobody writes one with the same names: perhaps balances of accounts, or other rows that " +
-      "change together, which are not judged here; say --model register if it is one value",
-  );
 }

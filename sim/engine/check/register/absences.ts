@@ -5,7 +5,7 @@ import { isForward } from "./register-zones.ts";
 import type { Cluster } from "./cluster.ts";
 import { runningBest } from "./running-best.ts";
 import { countBelow } from "./sorted-search.ts";
-import type { Span } from "./window-cover.ts";
+import type { TimeSpan } from "../../kernel/time-span.ts";
 
 /** An index of when one key may be absent; see register-misses.ts. It takes O(n log n) to build and O(log n) to query. */
 export interface Absences {
@@ -27,11 +27,11 @@ export interface Absences {
 }
 
 /** A delete, or a write that may take effect when its value has already expired. */
-export interface AbsenceSource extends Span {
+export interface AbsenceSource extends TimeSpan {
   readonly cluster: Cluster;
 }
 
-export interface MissWindow extends Span {
+export interface MissWindow extends TimeSpan {
   readonly miss: Operation;
   /** The write of the value before the miss, with its reads. Whatever removed the value must come after them. */
   readonly follows: Cluster;
@@ -76,7 +76,7 @@ export function createAbsences(clusters: readonly Cluster[], allowanceUs: number
     ({ fromUs }) => fromUs,
     ({ untilUs }) => untilUs,
   );
-  function spanOf(value: Cluster): Span[] {
+  function spanOf(value: Cluster): TimeSpan[] {
     const expiry = expiryOf(lastOf(value), allowanceUs);
     const fromUs = expiry.isFinal
       ? Math.max(expiry.fromUs, value.latestCallUs)

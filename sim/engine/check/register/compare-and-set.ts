@@ -53,11 +53,6 @@ function joinChain(chain: readonly Cluster[]): Cluster | RegisterConflict {
   const [root] = chain as [Cluster];
   if (chain.length === 1) return root;
   let first = root;
-  let last = root;
-  chain.forEach((cluster, index) => {
-    if (cluster.earliestEndUs < first.earliestEndUs) first = cluster;
-    if (index > 0 && cluster.latestCallUs > last.latestCallUs) last = cluster;
-  });
   let latest = root;
   for (const [index, cluster] of chain.entries()) {
     if (cluster.earliestEndUs < latest.latestCallUs && cluster !== latest) {
@@ -68,15 +63,16 @@ function joinChain(chain: readonly Cluster[]): Cluster | RegisterConflict {
         [...writes, latest.latestCall, cluster.earliestEnd],
       );
     }
+    if (cluster.earliestEndUs < first.earliestEndUs) first = cluster;
     if (cluster.latestCallUs > latest.latestCallUs) latest = cluster;
   }
-  const end = Math.max(chain.indexOf(first), chain.indexOf(last));
+  const end = Math.max(chain.indexOf(first), chain.indexOf(latest));
   return {
     write: root.write,
     earliestEnd: first.earliestEnd,
     earliestEndUs: first.earliestEndUs,
-    latestCall: last.latestCall,
-    latestCallUs: last.latestCallUs,
+    latestCall: latest.latestCall,
+    latestCallUs: latest.latestCallUs,
     links: chain.slice(1, end + 1).map(({ write }) => write),
     last: (chain.at(-1) as Cluster).write,
   };
@@ -90,7 +86,7 @@ function circle(start: Cluster, nextOf: ReadonlyMap<Cluster, Cluster>): Register
   return conflict("replaced-in-a-circle", [], writes);
 }
 
-function conflict(
+export function conflict(
   condition: BrokenCondition,
   clusters: readonly Cluster[],
   operations: readonly RegisterOperation[],

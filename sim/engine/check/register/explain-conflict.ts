@@ -9,12 +9,7 @@ import type { RegisterOperation } from "./register-operation.ts";
 import type { BrokenCondition, RegisterConflict } from "./cluster.ts";
 import { measureStaleness } from "./register-staleness.ts";
 import type { PreparedOperation } from "./register-history.ts";
-
-interface Explanation {
-  readonly summary: string;
-  readonly operations: readonly RecordedOperation[];
-  readonly notes: readonly string[];
-}
+import type { HistoryFinding } from "../history-finding.ts";
 
 const SENTENCES: Readonly<Record<BrokenCondition, string>> = {
   "thin-air": "a value was read that nobody wrote",
@@ -62,7 +57,7 @@ export function stalenessNotes(
 export function explainConflict(
   conflict: RegisterConflict | MissConflict,
   recordedOf: ReadonlyMap<Operation, RecordedOperation>,
-): Explanation {
+): Pick<HistoryFinding, "summary" | "operations" | "notes"> {
   const operations = conflict.operations.flatMap((operation) => recordedOf.get(operation) ?? []);
   if ("condition" in conflict) {
     const fromBeginning = operations.length < conflict.operations.length;

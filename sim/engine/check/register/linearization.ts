@@ -28,17 +28,12 @@ export interface Point {
 /** The search budget. It takes only a moment, and is far more than a correct history needs. */
 const STEPS_MAX = 20_000;
 
-interface Held {
-  /** The write whose value the key holds, or null while the key is absent. */
-  readonly write: RegisterOperation | null;
-}
-
 interface Node {
-  readonly held: Held;
+  /** The write whose value the key holds, or null while the key is absent. */
+  readonly held: RegisterOperation | null;
   readonly nowUs: number;
   readonly point: Point | null;
   readonly before: Node | null;
-  readonly length: number;
 }
 
 export function findLinearization(
@@ -53,7 +48,7 @@ export function findLinearization(
   const requiredCount = isRequired.filter(Boolean).length;
   const done = new Set<number>();
   const seen = new Map<string, Node[]>();
-  let longest: Node = { held: { write: null }, nowUs: 0, point: null, before: null, length: 0 };
+  let longest: Node = { held: null, nowUs: 0, point: null, before: null };
   let longestBlocked: readonly Operation[] = [];
   let longestRequired = -1;
   let steps = 0;
@@ -110,7 +105,7 @@ export function findLinearization(
 
   /** Whether the search has already reached the same set of operations and the same value, at this time or earlier. */
   function isKnown(node: Node): boolean {
-    const name = `${[...done].sort((a, b) => a - b).join(",")}/${node.held.write?.id ?? ""}`;
+    const name = `${[...done].sort((a, b) => a - b).join(",")}/${node.held?.id ?? ""}`;
     const others = seen.get(name);
     if (others === undefined) seen.set(name, [node]);
     else if (others.some(({ nowUs }) => nowUs <= node.nowUs)) return true;
@@ -139,26 +134,25 @@ function perform(
   const { held } = node;
   const atUs = Math.max(node.nowUs, operation.callUs);
   const follow = (write: RegisterOperation | null, happenedUs = atUs): Node => ({
-    held: { write },
+    held: write,
     nowUs: happenedUs,
     point: { operation, atUs: happenedUs },
     before: node,
-    length: node.length + 1,
   });
   switch (operation.kind) {
     case "set":
-      if (operation.replaces !== undefined && held.write?.value !== operation.replaces) return null;
+      if (operation.replaces !== undefined && held?.value !== operation.replaces) return null;
       return follow(operation);
     case "delete":
       return follow(null);
     case "get": {
-      if (operation.value !== null) return held.write?.value === operation.value ? follow(held.write) : null;
-      if (held.write === null) return follow(null);
-      if (!mayExpire(held.write)) return null;
-      const { fromUs, isFinal } = expiryOf(held.write, allowanceUs);
+      if (operation.value !== null) return held?.value === operation.value ? follow(held) : null;
+      if (held === null) return follow(null);
+      if (!mayExpire(held)) return null;
+      const { fromUs, isFinal } = expiryOf(held, allowanceUs);
       const goneUs = Math.max(atUs, fromUs);
       if (goneUs > limitUs) return null;
-      return follow(isFinal ? null : held.write, goneUs);
+      return follow(isFinal ? null : held, goneUs);
     }
     case "compareAndSet":
     case "touch":

@@ -1,9 +1,9 @@
 import type { Operation } from "../../contract/history.ts";
-import { compareByTime, inTimeOrder } from "../certificate.ts";
+import { compareByTime } from "../certificate.ts";
 import { effectEndUs } from "../operation-times.ts";
 import type { RegisterOperation } from "./register-operation.ts";
 import { countBelow } from "./sorted-search.ts";
-import { joinChains } from "./compare-and-set.ts";
+import { conflict, joinChains } from "./compare-and-set.ts";
 import { quoted } from "../wording.ts";
 import type { BrokenCondition, Cluster, RegisterConflict } from "./cluster.ts";
 import type { Mutable } from "../../kernel/collections.ts";
@@ -113,11 +113,7 @@ export function gatherClusters(operations: readonly RegisterOperation[]): Regist
   if (invented !== null) return inventedValue(invented, operations);
   if (premature !== null) {
     const { cluster, read } = premature;
-    return {
-      condition: "read-before-write",
-      clusters: [cluster],
-      operations: inTimeOrder([cluster.write, read]),
-    };
+    return conflict("read-before-write", [cluster], [cluster.write, read]);
   }
   if (!isChained) return { clusters, misses };
   const chained = joinChains(clusters, byValue);
@@ -133,7 +129,7 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
   for (let index = 1; index < forward.length; index++) {
     const before = forward[index - 1] as Cluster;
     const after = forward[index] as Cluster;
-    if (after.earliestEndUs < before.latestCallUs) return conflict("two-values-at-once", before, after);
+    if (after.earliestEndUs < before.latestCallUs) return zoneConflict("two-values-at-once", before, after);
   }
 
   // The forward zones are now known to be disjoint, so only the last one that begins before a backward zone can contain it.
@@ -145,7 +141,7 @@ export function findZoneConflict(clusters: readonly Cluster[]): RegisterConflict
     if (around === undefined || inside.earliestEndUs >= around.latestCallUs) continue;
     if (first === null || endsBefore(inside, first.inside)) first = { around, inside };
   }
-  return first === null ? null : conflict("value-came-back", first.around, first.inside);
+  return first === null ? null : zoneConflict("value-came-back", first.around, first.inside);
 }
 
 /**
@@ -175,7 +171,7 @@ function addRead(cluster: Mutable<Cluster>, read: RegisterOperation): void {
 
 function inventedValue(read: RegisterOperation, operations: readonly RegisterOperation[]): RegisterConflict {
   const failed = operations.filter(({ kind, value }) => kind === "set" && value === read.value);
-  return { condition: "thin-air", clusters: [], operations: inTimeOrder([...failed, read]) };
+  return conflict("thin-air", [], [...failed, read]);
 }
 
 function endsBefore(a: Cluster, b: Cluster): boolean {
@@ -183,6 +179,6 @@ function endsBefore(a: Cluster, b: Cluster): boolean {
   return compareByTime(a.write, b.write) < 0;
 }
 
-function conflict(condition: BrokenCondition, a: Cluster, b: Cluster): RegisterConflict {
-  return { condition, clusters: [a, b], operations: inTimeOrder([...witnesses(a), ...witnesses(b)]) };
+function zoneConflict(condition: BrokenCondition, a: Cluster, b: Cluster): RegisterConflict {
+  return conflict(condition, [a, b], [...witnesses(a), ...witnesses(b)]);
 }

@@ -1,4 +1,5 @@
 import type { Operation } from "../../contract/history.ts";
+import { effectEndUs, expiresFromUs } from "../operation-times.ts";
 import { countBelow, countUpTo } from "./sorted-search.ts";
 
 /** A prefix-maximum index: finds the highest-ranked item among those whose position is below a limit. */
@@ -38,4 +39,14 @@ export function lastCalledOf<O extends Operation>(operations: readonly O[]): Run
     ({ returnUs }) => returnUs,
     ({ callUs }) => callUs,
   );
+}
+
+/** Indexes the deletes and expiring sets by the earliest time at which each may make the key absent. */
+export function absencesOf(operations: readonly Operation[], allowanceUs: number): RunningBest<Operation> {
+  const absentFromUs = (write: Operation): number =>
+    write.kind === "delete" ? write.callUs : expiresFromUs(write, allowanceUs);
+  const able = operations.filter(
+    (each) => each.kind !== "get" && each.result !== "fail" && absentFromUs(each) < Number.POSITIVE_INFINITY,
+  );
+  return runningBest(able, absentFromUs, effectEndUs);
 }

@@ -1,9 +1,5 @@
 import { createTimerQueue, type QueueEntry } from "@phyxius/clock/timer-queue";
-
-export interface Span {
-  readonly fromUs: number;
-  readonly untilUs: number;
-}
+import type { TimeSpan } from "../../kernel/time-span.ts";
 
 /**
  * Proof that the time windows cannot all be given a source: a set of disjoint windows, and all the sources that overlap any of
@@ -29,7 +25,7 @@ interface Waiting<Source> extends QueueEntry {
  * @param windows a window that ends before it begins cannot be served
  * @returns null if every window can be served
  */
-export function findShortage<Window extends Span, Source extends Span>(
+export function findShortage<Window extends TimeSpan, Source extends TimeSpan>(
   windows: readonly Window[],
   sources: readonly Source[],
 ): Shortage<Window, Source> | null {
@@ -63,7 +59,7 @@ export function findShortage<Window extends Span, Source extends Span>(
  * end. Every source that overlaps them was taken by one of them, because a source that was passed over ends later than those
  * taken.
  */
-function shortage<Window extends Span, Source extends Span>(
+function shortage<Window extends TimeSpan, Source extends TimeSpan>(
   last: Window,
   taken: readonly { window: Window; source: Source }[],
 ): Shortage<Window, Source> {

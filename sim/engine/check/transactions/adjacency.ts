@@ -14,7 +14,7 @@ export interface Edges {
   readonly kind: Column;
 }
 
-export function adjacencyOf({ nodeCount, from }: Edges): Adjacency {
+export function adjacencyOf({ nodeCount, from }: Pick<Edges, "nodeCount" | "from">): Adjacency {
   const first = new Int32Array(nodeCount + 1);
   for (let edge = 0; edge < from.length; edge++) {
     const place = at(from, edge) + 1;

@@ -5,6 +5,7 @@ import { ALL_KINDS } from "./dependency-graph.ts";
 import { createNames } from "./explain-cycle.ts";
 import { hasRegisters, type JudgedTransactions } from "./judge-transactions.ts";
 import { showTransactions } from "./show-transactions.ts";
+import { committedInOrder, inOrderOf } from "./time-order.ts";
 import type { TransactionReport } from "./transaction-report.ts";
 
 const DRAWN_MAX = 150;
@@ -16,9 +17,7 @@ const DRAWN_MAX = 150;
 export function drawTransactions(judged: JudgedTransactions, { findings }: TransactionReport): Drawing {
   const { log, isCommitted } = judged.evidence;
   const wrong = new Set(findings.flatMap(({ transactions }) => transactions.map(({ line }) => line)));
-  const inOrder = Array.from({ length: log.count }, (_, transaction) => transaction).sort(
-    (a, b) => (log.begins[a] as number) - (log.begins[b] as number),
-  );
+  const inOrder = [...inOrderOf(log.begins)];
   const lineOf = (transaction: number): number => log.lines[transaction] as number;
   const firstWrong = inOrder.findIndex((transaction) => wrong.has(lineOf(transaction)));
   const from = Math.max(0, Math.min(firstWrong - DRAWN_MAX / 3, log.count - DRAWN_MAX));
@@ -54,9 +53,7 @@ function placesOf({ graph, evidence }: JudgedTransactions): ReadonlyMap<number, 
   if (hasRegisters(evidence.log)) return null;
   const { count, height } = findComponents(graph, adjacencyOf(graph), ALL_KINDS);
   if (count > 0) return null;
-  const committed = Array.from({ length: evidence.log.count }, (_, transaction) => transaction).filter(
-    (transaction) => evidence.isCommitted[transaction] === 1,
-  );
+  const committed = [...committedInOrder(evidence)];
   committed.sort((a, b) => (height[b] as number) - (height[a] as number));
   return new Map(committed.map((transaction, place) => [transaction, place + 1]));
 }

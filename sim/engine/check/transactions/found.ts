@@ -1,11 +1,8 @@
 import type { Data } from "../formats/recorded-history.ts";
-import { at } from "./columns.ts";
+import { at, type Column } from "./columns.ts";
 import { FOUND_LIST, FOUND_NOTHING, FOUND_OTHER_LIST, type TransactionLog } from "./transaction-log.ts";
 
-export interface FoundList {
-  readonly data: Int32Array;
-  readonly length: number;
-}
+export type FoundList = Readonly<Column>;
 
 const NOTHING: FoundList = { data: new Int32Array(), length: 0 };
 

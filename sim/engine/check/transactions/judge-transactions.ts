@@ -1,4 +1,4 @@
-import { createDirectFindings, type DirectAnomaly, type DirectFindings } from "./anomalies.ts";
+import { type DirectAnomaly, DirectFindings } from "./anomalies.ts";
 import { type Cycle, ORDERS } from "./cycle.ts";
 import { createGraph } from "./dependency-graph.ts";
 import { gatherEvidence } from "./evidence.ts";
@@ -45,13 +45,13 @@ export function judgeTransactions(
   orderedMax = ORDERED_TRANSACTIONS_MAX,
 ): JudgedTransactions {
   const evidence = gatherEvidence(log);
-  const direct = createDirectFindings();
+  const direct = new DirectFindings(log);
   const graph = createGraph(log.count);
   const unseen = linkLists(graph, evidence, findListAnomalies(evidence, direct), direct);
   const reads = readRegisters(evidence, direct);
   linkRegisters(graph, evidence, reads, direct);
-  linkClients(graph, log, evidence.isCommitted);
-  linkTimes(graph, log, evidence.isCommitted);
+  linkClients(graph, evidence);
+  linkTimes(graph, evidence);
 
   const { components, of } = splitComponents(graph);
   const cycles = informativeCycles(components.flatMap(findCycles), direct.counts);

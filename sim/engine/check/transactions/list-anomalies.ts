@@ -9,7 +9,7 @@ import {
   FOUND_OTHER_LIST,
   type TransactionLog,
 } from "./transaction-log.ts";
-import { shownData, shownPart, shownKey, shownNumber } from "./shown.ts";
+import { shownData, shownKey, shownNumber } from "./shown.ts";
 import { NOBODY } from "./writers.ts";
 
 /**
@@ -51,28 +51,24 @@ class ListReadChecker {
 
   private findIntermediateRead(part: number, found: FoundList): void {
     const { log, writers, isIntermediate } = this.evidence;
-    const key = at(log.keys, part);
     const reader = at(log.owners, part);
-    const last = writers.find(key, found.data[found.length - 1] as number);
+    const last = writers.find(at(log.keys, part), found.data[found.length - 1] as number);
     if (last >= 0 && isIntermediate[last] === 1 && at(log.owners, last) !== reader) {
-      this.findings.add(
+      this.findings.addRead(
         "G1b",
-        key,
-        [reader, at(log.owners, last)],
-        (t1, t2) =>
-          `${t1} read ${shownPart(log, part)}, which ends with ${shownNumber(log, last)}: ${t2} appended more to it afterwards, ` +
+        part,
+        [last],
+        (read, t2) =>
+          `${read}, which ends with ${shownNumber(log, last)}: ${t2} appended more to it afterwards, ` +
           "so that this state was never committed",
       );
     }
   }
 
   private findInLongest(part: number, length: number): void {
-    const {
-      abortedAt,
-      unwrittenAt,
-      repeatedAt,
-      writers: parts,
-    } = this.evidence.listOrders[at(this.log.keys, part)] ?? NO_ORDER;
+    const order = this.evidence.listOrders[at(this.log.keys, part)];
+    if (order === undefined) return;
+    const { abortedAt, unwrittenAt, repeatedAt, writers: parts } = order;
     if (abortedAt < length) this.reportAborted(part, parts[abortedAt] as number, parts.subarray(0, length));
     if (unwrittenAt < length) this.reportUnwritten(part, unwrittenAt);
     if (repeatedAt < length) this.reportRepeated(part, repeatedAt);
@@ -90,12 +86,12 @@ class ListReadChecker {
     if (repeated !== -1) this.reportRepeated(part, repeated);
     const longest = log.lists[key];
     if (longest === undefined) return;
-    findings.add("incompatible-order", key, [at(this.log.owners, part)], (t1) => {
+    findings.addRead("incompatible-order", part, [], (read) => {
       const other = Array.from(longest.data.subarray(0, longest.length), (value) =>
         log.numbers.valueOf(value),
       );
       return (
-        `${t1} read ${shownPart(log, part)}, but others found ${JSON.stringify(other)}: neither is a prefix of the ` +
+        `${read}, but others found ${JSON.stringify(other)}: neither is a prefix of the ` +
         "other, though a list only grows"
       );
     });
@@ -103,72 +99,62 @@ class ListReadChecker {
 
   private reportAborted(part: number, aborted: number, parts: Int32Array): void {
     const { findings, log, evidence } = this;
-    const { keys, owners } = this.log;
-    const key = at(keys, part);
-    const reader = at(owners, part);
-    findings.add(
+    findings.addRead(
       "G1a",
-      key,
-      [reader, at(owners, aborted)],
-      (t1, t2) =>
-        `${t1} read ${shownPart(log, part)}, in which ${shownNumber(log, aborted)} is from ${t2}, which was aborted`,
+      part,
+      [aborted],
+      (read, t2) => `${read}, in which ${shownNumber(log, aborted)} is from ${t2}, which was aborted`,
     );
     const later = parts
       .subarray(parts.indexOf(aborted))
       .find((each) => each >= 0 && !isAborted(evidence, each));
     if (later === undefined) return;
-    findings.add(
+    findings.addRead(
       "dirty-update",
-      key,
-      [reader, at(owners, aborted), at(owners, later)],
-      (t1, t2, t3) =>
-        `${t1} read ${shownPart(log, part)}: ${t3} appended ${shownNumber(log, later)} to what ${t2} had left, though ${t2} was aborted`,
+      part,
+      [aborted, later],
+      (read, t2, t3) =>
+        `${read}: ${t3} appended ${shownNumber(log, later)} to what ${t2} had left, though ${t2} was aborted`,
     );
   }
 
   private reportUnwritten(part: number, place: number): void {
-    const { keys, owners } = this.log;
     const { log, findings } = this;
     const value = log.numbers.valueOf(foundList(log, part).data[place] as number);
-    findings.add(
+    findings.addRead(
       "garbage-read",
-      at(keys, part),
-      [at(owners, part)],
-      (t1) =>
-        `${t1} read ${shownPart(log, part)}, but nobody appended ${JSON.stringify(value)} to ${shownKey(log, at(keys, part))}`,
+      part,
+      [],
+      (read) =>
+        `${read}, but nobody appended ${JSON.stringify(value)} to ${shownKey(log, at(log.keys, part))}`,
     );
   }
 
   private reportRepeated(part: number, place: number): void {
     const { log, findings } = this;
     const value = log.numbers.valueOf(foundList(log, part).data[place] as number);
-    findings.add(
+    findings.addRead(
       "duplicate-elements",
-      at(this.log.keys, part),
-      [at(this.log.owners, part)],
-      (t1) =>
-        `${t1} read ${shownPart(log, part)}, with ${JSON.stringify(value)} twice, which was appended once`,
+      part,
+      [],
+      (read) => `${read}, with ${JSON.stringify(value)} twice, which was appended once`,
     );
   }
 
   /** Reports an append whose value its own transaction had already read. */
   private findFutureRead(append: number): void {
-    for (
-      let part = this.evidence.previous[append] as number;
-      part !== -1;
-      part = this.evidence.previous[part] as number
-    ) {
-      if (at(this.log.kinds, part) === APPEND || at(this.log.kinds, part) === FOUND_NOTHING) continue;
-      const { data, length } = foundList(this.log, part);
-      const seen = data.lastIndexOf(at(this.log.values, append), length - 1);
+    const { log, previous } = this.evidence;
+    for (let part = previous[append] as number; part !== -1; part = previous[part] as number) {
+      if (at(log.kinds, part) === APPEND || at(log.kinds, part) === FOUND_NOTHING) continue;
+      const { data, length } = foundList(log, part);
+      const seen = data.lastIndexOf(at(log.values, append), length - 1);
       if (seen === -1) return;
       this.isUnusableRead[part] = 1;
-      this.findings.add(
+      this.findings.addRead(
         "future-read",
-        at(this.log.keys, part),
-        [at(this.log.owners, part)],
-        (t1) =>
-          `${t1} read ${shownPart(this.log, part)} before it appended ${shownNumber(this.log, append)} itself`,
+        part,
+        [],
+        (read) => `${read} before it appended ${shownNumber(log, append)} itself`,
       );
       return;
     }
@@ -197,12 +183,11 @@ class ListReadChecker {
           earlier.data.subarray(0, from).every((value, place) => found.data[place] === value)));
     if (hasOwn && isSame) return;
     if (!hasOwn || this.hasAppended(before)) isUnusableRead[part] = 1;
-    const reader = at(this.log.owners, part);
-    findings.add("internal", at(this.log.keys, part), [reader], (t1) => {
+    findings.addRead("internal", part, [], (read) => {
       const before = earlier === null ? [] : earlier.data.subarray(0, earlier.length);
       const expected = [...before, ...own].map((value) => log.numbers.valueOf(value));
       const ending = earlier === null ? "it ended with" : "it was";
-      return `${t1} read ${shownPart(log, part)}, but according to its own earlier reads and appends ${ending} ${shownData(expected)}`;
+      return `${read}, but according to its own earlier reads and appends ${ending} ${shownData(expected)}`;
     });
   }
 
@@ -212,10 +197,3 @@ class ListReadChecker {
     return false;
   }
 }
-
-const NO_ORDER = {
-  writers: new Int32Array(),
-  abortedAt: Number.POSITIVE_INFINITY,
-  unwrittenAt: Number.POSITIVE_INFINITY,
-  repeatedAt: Number.POSITIVE_INFINITY,
-};

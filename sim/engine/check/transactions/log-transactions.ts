@@ -64,18 +64,9 @@ function addUnseenWriters(log: TransactionLog): void {
       note("append", keyNames[key] as Data, log.numbers.valueOf(value));
     }
   }
-  for (const part of found.values()) {
-    const unseen = {
-      line: 0,
-      process: "not recorded",
-      f: "txn",
-      key: null,
-      input: null,
-      output: null,
-    } as const;
-    const times = { callAt: -1, returnAt: Number.POSITIVE_INFINITY };
-    log.add({ ...unseen, ...times, result: "indeterminate" }, { group: null, parts: [part] });
-  }
+  const unseen = { line: 0, process: "not recorded", callAt: -1, returnAt: Number.POSITIVE_INFINITY };
+  for (const part of found.values())
+    log.add({ ...unseen, result: "indeterminate" }, { group: null, parts: [part] });
 }
 
 const VALUE_LENGTH_MAX = 60;

@@ -3,6 +3,7 @@ import type { Evidence } from "./evidence.ts";
 import type { Instants } from "./place-graph.ts";
 import type { RegisterReads } from "./register-reads.ts";
 import { schedule } from "./schedule.ts";
+import { committedInOrder } from "./time-order.ts";
 import { TransactionLog, FOUND_NOTHING, WRITE } from "./transaction-log.ts";
 import { gatherVersions } from "./versions.ts";
 import {
@@ -88,12 +89,11 @@ const AFTER = 60;
  * Extracts a log of the transactions around the given ones, plus the writes that they read. Any valid order of the whole log is
  * also valid for this one, so an anomaly found here is an anomaly of the whole.
  */
-function logAround({ log, isCommitted, writers }: Evidence, some: readonly number[]): TransactionLog {
-  const { begins, count, kinds, keys, values, owners, partsFrom, results } = log;
+function logAround(evidence: Evidence, some: readonly number[]): TransactionLog {
+  const { log, writers } = evidence;
+  const { begins, kinds, keys, values, owners, partsFrom, results } = log;
   const begin = (each: number): number => begins[each] as number;
-  const inOrder = Array.from({ length: count }, (_, each) => each)
-    .filter((each) => isCommitted[each] === 1)
-    .sort((a, b) => begin(a) - begin(b) || a - b);
+  const inOrder = committedInOrder(evidence);
   const places = some.map((each) => inOrder.indexOf(each));
   const from = Math.max(0, Math.min(...places) - BEFORE);
   const within = new Set(inOrder.slice(from, Math.max(...places) + AFTER));
@@ -120,10 +120,6 @@ function logAround({ log, isCommitted, writers }: Evidence, some: readonly numbe
       {
         line: log.lines[each] as number,
         process: log.clientNames[log.clients[each] as number] as string,
-        f: "txn",
-        key: null,
-        input: null,
-        output: null,
         result: results[each] ?? "ok",
         callAt: begin(each),
         returnAt: log.ends[each] as number,

@@ -60,46 +60,28 @@ export function readRegisters(evidence: Evidence, findings: DirectFindings): Reg
 
   function findVersion(part: number, kind: number): void {
     const key = at(keys, part);
-    const reader = at(owners, part);
     if (kind === FOUND_NOTHING) {
       // If some transaction also wrote the initial value, the read could have seen either, so no dependency is recorded.
       if (writers.find(key, initial) === NOBODY) add(part, INITIAL);
       return;
     }
     const version = writers.find(key, at(values, part));
-    if (version === NOBODY) {
-      findings.add(
-        "garbage-read",
-        key,
-        [reader],
-        (t1) => `${t1} read ${shownPart(log, part)}, which nobody wrote`,
-      );
-    }
+    if (version === NOBODY)
+      findings.addRead("garbage-read", part, [], (read) => `${read}, which nobody wrote`);
     if (version < 0) return;
-    const writer = at(owners, version);
-    if (writer === reader) {
-      findings.add(
-        "future-read",
-        key,
-        [reader],
-        (t1) => `${t1} read ${shownPart(log, part)} before it wrote that itself`,
-      );
+    if (at(owners, version) === at(owners, part)) {
+      findings.addRead("future-read", part, [], (read) => `${read} before it wrote that itself`);
     } else if (isAborted(evidence, version)) {
-      findings.add(
-        "G1a",
-        key,
-        [reader, writer],
-        (t1, t2) => `${t1} read ${shownPart(log, part)} from ${t2}, which was aborted`,
-      );
+      findings.addRead("G1a", part, [version], (read, t2) => `${read} from ${t2}, which was aborted`);
     } else {
       add(part, version);
       if (isIntermediate[version] === 0) return;
-      findings.add(
+      findings.addRead(
         "G1b",
-        key,
-        [reader, writer],
-        (t1, t2) =>
-          `${t1} read ${shownPart(log, part)}, which ${t2} wrote and then replaced: that state of ${shownKey(log, key)} was never committed`,
+        part,
+        [version],
+        (read, t2) =>
+          `${read}, which ${t2} wrote and then replaced: that state of ${shownKey(log, key)} was never committed`,
       );
     }
   }

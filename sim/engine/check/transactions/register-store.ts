@@ -32,7 +32,7 @@ export class RegisterStore {
     { log: { count, keyNames } }: Evidence,
     versions: Versions,
     instants: Instants,
-    inOrder: readonly number[],
+    inOrder: Int32Array,
   ) {
     const { readers, initialOf } = versions;
     this.left = inOrder.length;
@@ -200,23 +200,17 @@ export class RegisterStore {
   }
 
   private countReads(each: number, change: number): void {
-    for (
-      let place = this.versions.read.from[each] as number;
-      place < (this.versions.read.from[each + 1] as number);
-      place++
-    ) {
-      const version = this.versions.read.items[place] as number;
+    const { read } = this.versions;
+    for (let place = read.from[each] as number; place < (read.from[each + 1] as number); place++) {
+      const version = read.items[place] as number;
       this.missing[version] = (this.missing[version] as number) + change;
     }
   }
 
   private hold(each: number, by: number): void {
-    for (
-      let place = this.versions.written.from[each] as number;
-      place < (this.versions.written.from[each + 1] as number);
-      place++
-    ) {
-      this.holder[this.versions.keyOf(this.versions.written.items[place] as number)] = by;
+    const { written, keyOf } = this.versions;
+    for (let place = written.from[each] as number; place < (written.from[each + 1] as number); place++) {
+      this.holder[keyOf(written.items[place] as number)] = by;
     }
   }
 }

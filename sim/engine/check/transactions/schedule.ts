@@ -3,6 +3,7 @@ import type { Order } from "./cycle.ts";
 import type { Evidence } from "./evidence.ts";
 import type { Instants } from "./place-graph.ts";
 import { RegisterStore } from "./register-store.ts";
+import { clientOrder, committedInOrder } from "./time-order.ts";
 import type { TransactionLog } from "./transaction-log.ts";
 import type { Versions } from "./versions.ts";
 
@@ -70,10 +71,8 @@ class Scheduler {
   private restarts = 0;
 
   constructor(evidence: Evidence, versions: Versions, scheduling: Scheduling) {
-    const { log, isCommitted } = evidence;
-    const inOrder = Array.from({ length: log.count }, (_, each) => each)
-      .filter((each) => isCommitted[each] === 1)
-      .sort((a, b) => (log.begins[a] as number) - (log.begins[b] as number) || a - b);
+    const { log } = evidence;
+    const inOrder = committedInOrder(evidence);
     this.log = log;
     this.scheduling = scheduling;
     this.store = new RegisterStore(evidence, versions, scheduling.instants, inOrder);
@@ -236,21 +235,6 @@ class Scheduler {
       (this.scheduling.order !== "none" && this.previousOfClient[other] === one)
     );
   }
-}
-
-/** For each transaction, the previous completed transaction of its client, or -1. */
-function clientOrder(
-  { clientNames, clients, ends, count }: TransactionLog,
-  inOrder: readonly number[],
-): Int32Array {
-  const latest = new Int32Array(clientNames.length).fill(-1);
-  const found = new Int32Array(count).fill(-1);
-  for (const each of inOrder) {
-    const client = clients[each] as number;
-    found[each] = latest[client] as number;
-    if (ends[each] !== Number.POSITIVE_INFINITY) latest[client] = each;
-  }
-  return found;
 }
 
 /** A deterministic hash of three integers, used as pseudo-random noise. */

@@ -2,7 +2,7 @@ import type { ResultKind } from "../../contract/history.ts";
 import { HistoryProblem } from "../formats/history-problem.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { type Column, createColumn, at, push } from "./columns.ts";
-import { createValueNumbers } from "./numbers-of.ts";
+import { ValueNumbers } from "./numbers-of.ts";
 import type { TransactionValue } from "../formats/transaction-parts.ts";
 
 /** This and the following constants are the kinds of "part", which is a single read or write in a transaction. */
@@ -44,7 +44,7 @@ export class TransactionLog {
   readonly lists: (Column | undefined)[] = [];
   readonly otherLists: Int32Array[] = [];
   readonly otherListKeys: number[] = [];
-  readonly numbers = createValueNumbers();
+  readonly numbers = new ValueNumbers();
   readonly initial: Data;
   private readonly initialNumber: number;
   private readonly clientNumbers = new Map<string, number>();
@@ -112,7 +112,10 @@ export class TransactionLog {
     else this.addPart(FOUND_VALUE, key, value);
   }
 
-  add(operation: RecordedOperation, { group, parts }: TransactionValue): void {
+  add(
+    operation: Omit<RecordedOperation, "f" | "key" | "input" | "output">,
+    { group, parts }: TransactionValue,
+  ): void {
     const { results, clients, begins, ends, beginsUs, endsUs, lines, initial, numbers, partsFrom, kinds } =
       this;
     const { result, process, callAt, returnAt, callUs, returnUs, line } = operation;

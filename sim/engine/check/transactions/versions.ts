@@ -1,3 +1,4 @@
+import { adjacencyOf } from "./adjacency.ts";
 import { at, type Column, createColumn, push } from "./columns.ts";
 import type { Evidence } from "./evidence.ts";
 import { INITIAL, type RegisterReads } from "./register-reads.ts";
@@ -69,19 +70,6 @@ export function gatherVersions(
  * @param rows the list that each item belongs to
  */
 function rowsOf(count: number, rows: Column, items: Column): Rows {
-  const from = new Int32Array(count + 1);
-  for (let place = 0; place < rows.length; place++) {
-    const row = at(rows, place);
-    from[row + 1] = (from[row + 1] as number) + 1;
-  }
-  for (let row = 0; row < count; row++) from[row + 1] = (from[row + 1] as number) + (from[row] as number);
-  const sorted = new Int32Array(items.length);
-  const free = from.slice(0, count);
-  for (let place = 0; place < rows.length; place++) {
-    const row = at(rows, place);
-    const own = free[row] as number;
-    sorted[own] = at(items, place);
-    free[row] = own + 1;
-  }
-  return { from, items: sorted };
+  const { first, edges } = adjacencyOf({ nodeCount: count, from: rows });
+  return { from: first, items: edges.map((place) => at(items, place)) };
 }

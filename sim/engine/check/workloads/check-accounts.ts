@@ -2,25 +2,16 @@ import { byObject } from "../check-history.ts";
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import type { SearchBudget } from "../model-search/decide.ts";
 import { type IsolationLevel, isolationLevels } from "../transactions/isolation-levels.ts";
-import type {
-  LevelVerdict,
-  TransactionFinding,
-  TransactionReport,
-} from "../transactions/transaction-report.ts";
+import type { LevelVerdict, TransactionFinding } from "../transactions/transaction-report.ts";
 import { type BankFlaw, findReadFlaw, findUncommittedBalances } from "./bank-balances.ts";
 import { type BankOrder, orderBank } from "./bank-order.ts";
 import { type Bank, readBank } from "./read-bank.ts";
-import { createFindings, FINDINGS_MAX, showOperations } from "./workload.ts";
+import { createFindings, type Findings, FINDINGS_MAX, showOperations } from "./workload.ts";
 
 export interface BankOptions extends SearchBudget {
   /** The initial balances, or their total. Defaults to the total of the first read. */
   readonly initial?: Data | undefined;
   readonly allowsOverdraft?: boolean | undefined;
-}
-
-interface CheckedBank {
-  readonly transactions: TransactionReport;
-  readonly notes: readonly string[];
 }
 
 const NO_READ = "no read of the balances succeeded";
@@ -39,7 +30,7 @@ export function checkAccounts(
   operations: readonly RecordedOperation[],
   expected: IsolationLevel | "totals",
   options: BankOptions,
-): CheckedBank {
+): ReturnType<Findings["report"]> {
   const banks = Array.from(byObject(operations).values(), (own) => readBank(own, options.initial));
   const otherNames = [...new Set(banks.flatMap((bank) => bank.otherNames))];
   const allowsNegative = options.allowsOverdraft === true;

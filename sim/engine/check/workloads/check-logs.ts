@@ -234,9 +234,7 @@ interface Log {
   readonly polledSomewhere: Set<string>;
 }
 
-interface Place {
-  readonly offset: number;
-  readonly operation: RecordedOperation;
+interface Place extends Position {
   /** The operation whose send of the value to this offset was acknowledged. */
   sender?: RecordedOperation;
   isPolled: boolean;

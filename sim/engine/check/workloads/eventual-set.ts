@@ -1,7 +1,7 @@
 import type { Data, RecordedOperation } from "../formats/recorded-history.ts";
 import { canonicalText } from "../models/call.ts";
 import { countBelow } from "../register/sorted-search.ts";
-import { createValueNumbers } from "../transactions/numbers-of.ts";
+import { ValueNumbers } from "../transactions/numbers-of.ts";
 import {
   EVENTUAL,
   finalReads,
@@ -35,7 +35,7 @@ export const eventualSet: Workload = {
     "final reads have every element that was acknowledged or read before; no read has one that was not added",
   hasInitial: true,
   check(operations, findings, initial) {
-    const numbers = createValueNumbers();
+    const numbers = new ValueNumbers();
     const elements = new Map<number, Element>();
     const elementOf = (value: Data): Element => {
       const number = numbers.numberOf(value);

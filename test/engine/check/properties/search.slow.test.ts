@@ -8,7 +8,7 @@ import type { Model } from "../../../../sim/engine/check/models/model.ts";
 import { ILLEGAL } from "../../../../sim/engine/check/model-search/automaton.ts";
 import { decide } from "../../../../sim/engine/check/model-search/decide.ts";
 import { createDepthFirstSearch } from "../../../../sim/engine/check/model-search/depth-first-search.ts";
-import { createFrontierSearch } from "../../../../sim/engine/check/model-search/frontier-search.ts";
+import { FrontierSearch } from "../../../../sim/engine/check/model-search/frontier-search.ts";
 import type {
   Search,
   SearchOutcome,
@@ -73,11 +73,11 @@ describe.each(Object.keys(VOCABULARIES))("histories of the data type %s", (name)
         const problem = problemOf(model, operations);
         const truth = bruteForce(problem);
         counts[truth ? "right" : "wrong"]++;
-        const frontier = toTheEnd(createFrontierSearch(problem));
+        const frontier = toTheEnd(new FrontierSearch(problem));
         const depthFirst = toTheEnd(createDepthFirstSearch(problem));
         expect(frontier.kind).toBe(truth ? "linearizable" : "violation");
         expect(depthFirst.kind).toBe(frontier.kind);
-        expect(toTheEnd(createFrontierSearch(problem), stepsEach)).toEqual(frontier);
+        expect(toTheEnd(new FrontierSearch(problem), stepsEach)).toEqual(frontier);
         expect(toTheEnd(createDepthFirstSearch(problem), stepsEach)).toEqual(depthFirst);
         expect(decide(problem).kind).toBe(frontier.kind);
         // Zones, and a look at the answers, come before the searches.

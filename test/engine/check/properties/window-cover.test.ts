@@ -1,23 +1,24 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { findShortage, type Span } from "../../../../sim/engine/check/register/window-cover.ts";
+import { findShortage } from "../../../../sim/engine/check/register/window-cover.ts";
+import type { TimeSpan } from "../../../../sim/engine/kernel/time-span.ts";
 
 const SEED = 20260118;
 
-function spans(lengthMax: number, countMax: number): fc.Arbitrary<Span[]> {
+function spans(lengthMax: number, countMax: number): fc.Arbitrary<TimeSpan[]> {
   const span = fc
     .tuple(fc.integer({ min: 0, max: 12 }), fc.integer({ min: 0, max: lengthMax }))
     .map(([fromUs, length]) => ({ fromUs, untilUs: fromUs + length }));
   return fc.array(span, { maxLength: countMax, size: "max" });
 }
 
-function isIn(us: number, { fromUs, untilUs }: Span): boolean {
+function isIn(us: number, { fromUs, untilUs }: TimeSpan): boolean {
   return fromUs <= us && us <= untilUs;
 }
 
 /** Tries every moment for every source. */
-function canServe(windows: readonly Span[], sources: readonly Span[]): boolean {
+function canServe(windows: readonly TimeSpan[], sources: readonly TimeSpan[]): boolean {
   const [source, ...others] = sources;
   if (source === undefined || windows.length === 0) return windows.length === 0;
   for (let us = source.fromUs; us <= source.untilUs; us++) {
