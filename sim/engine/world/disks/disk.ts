@@ -146,12 +146,6 @@ export class SimulatedDisk {
   private readonly statistics: DiskStatistics;
   private readonly latencySite: Site;
   private readonly failureSite: Site;
-  private readonly lossSite: Site;
-  private readonly treeSite: Site;
-  private readonly replacedSite: Site;
-  private readonly partsSite: Site;
-  private readonly rotSite: Site;
-  private readonly powerSite: Site;
   private readonly conditions = new Map<object, DiskCondition>();
   private factor = 1;
   private isFull = false;
@@ -174,15 +168,8 @@ export class SimulatedDisk {
     this.sample = latencySampler(latency);
     this.statistics = statistics;
     this.files = new FileTree(() => kernel.nowUs, isStrict);
-    const label = `disk/${host.id}`;
-    this.latencySite = site(`${label}/latency`);
-    this.failureSite = site(`${label}/failure`);
-    this.lossSite = site(`${label}/loss`);
-    this.treeSite = site(`${label}/tree`);
-    this.replacedSite = site(`${label}/replaced`);
-    this.partsSite = site(`${label}/parts`);
-    this.rotSite = site(`${label}/rot`);
-    this.powerSite = site(`${label}/power`);
+    this.latencySite = this.siteOf("latency");
+    this.failureSite = this.siteOf("failure");
   }
 
   /** Creates the disk interface for one incarnation. Its calls never complete once that incarnation has ended. */
@@ -247,11 +234,12 @@ export class SimulatedDisk {
       this.number++;
       return;
     }
-    if (!keepsCache) this.files.crash(() => this.choose(this.treeSite));
-    if (file.isReplacing) file.endReplacing(this.choose(this.replacedSite) < 0.5 && this.replacementFits());
+    if (!keepsCache) this.files.crash(() => this.choose(this.siteOf("tree")));
+    if (file.isReplacing)
+      file.endReplacing(this.choose(this.siteOf("replaced")) < 0.5 && this.replacementFits());
     const unsafe = file.length - file.safeLength;
     if (unsafe === 0 || keepsCache) return;
-    const lost = Math.floor(this.choose(this.lossSite) * (unsafe + 1));
+    const lost = Math.floor(this.choose(this.siteOf("loss")) * (unsafe + 1));
     file.loseEnd(lost);
     statistics.bytesLost += lost;
     this.trace("disk.loss", { bytes: lost, of: unsafe });
@@ -314,7 +302,7 @@ export class SimulatedDisk {
     const file = name === undefined ? this.file : this.files.fileNamed(name);
     if (file === undefined || file.safeLength === 0) return;
     const bits = file.safeLength * 8;
-    const bit = bits - 1 - Math.floor(this.choose(this.rotSite) * bits);
+    const bit = bits - 1 - Math.floor(this.choose(this.siteOf("rot")) * bits);
     file.flip(bit);
     this.statistics.bitsFlipped++;
     this.trace("disk.rot", { byte: Math.floor(bit / 8) });
@@ -418,7 +406,7 @@ export class SimulatedDisk {
    * program later, while it keeps running, as with real files.
    */
   private partsAtOnce({ cause, ordinal }: Identity): number {
-    const quantile = this.kernel.chooser.quantile(this.partsSite, cause, ordinal);
+    const quantile = this.kernel.chooser.quantile(this.siteOf("parts"), cause, ordinal);
     return Math.floor(quantile / (1 - quantile));
   }
 
@@ -481,9 +469,14 @@ export class SimulatedDisk {
   private cutPower({ dueUs }: Work, { cause, ordinal }: Identity): void {
     const { kernel, powerCut } = this;
     if (powerCut === null || powerCut.event !== null) return;
-    const quantile = kernel.chooser.quantile(this.powerSite, cause, ordinal);
+    const powerSite = this.siteOf("power");
+    const quantile = kernel.chooser.quantile(powerSite, cause, ordinal);
     const atUs = kernel.nowUs + Math.floor(quantile * (dueUs - kernel.nowUs));
-    powerCut.event = kernel.schedule(atUs, this.powerSite.hash, WORLD_LANE, cause, powerCut.cut);
+    powerCut.event = kernel.schedule(atUs, powerSite.hash, WORLD_LANE, cause, powerCut.cut);
+  }
+
+  private siteOf(choice: string): Site {
+    return site(`disk/${this.host.id}/${choice}`);
   }
 
   private choose(place: Site): number {

@@ -47,18 +47,9 @@ export type MixturePart = z.infer<typeof mixturePart>;
 export type LatencySampler = (quantile: number) => number;
 
 export function latencySampler(model: LatencyModel): LatencySampler {
-  switch (model.kind) {
-    case "constant":
-    case "uniform":
-    case "exponential":
-    case "lognormal":
-    case "pareto":
-      return simpleQuantile(model);
-    case "mixture":
-      return mixtureQuantile(model.parts.map((part) => ({ weight: part.weight, model: part })));
-    case "empirical":
-      return tableQuantile(model.points);
-  }
+  if (model.kind === "empirical") return tableQuantile(model.points);
+  if (model.kind !== "mixture") return simpleQuantile(model);
+  return mixtureQuantile(model.parts.map((part) => ({ weight: part.weight, model: part })));
 }
 
 type Point = readonly [quantile: number, ms: number];

@@ -19,8 +19,13 @@ export interface Endpoint {
   reset(peer: string): void;
 }
 
+const FLIGHTS_MAX_FIRST = 64;
+/** An empty list that links share until they have a message in flight. It must never be modified. */
+const NO_FLIGHTS: Flight[] = [];
+const NO_HELD: Scheduled[] = [];
+
 /** One direction between two machines. */
-export interface Link {
+export class Link {
   readonly from: Endpoint;
   readonly to: Endpoint;
   /**
@@ -34,49 +39,50 @@ export interface Link {
    * The identifiers of this link's rarely used random choices, such as jitter. They are created lazily, because most links of a
    * large cluster never need them.
    */
-  otherSites: OtherSites | null;
+  otherSites: OtherSites | null = null;
 
   /** The version of `LinkConditions` from which the following fields were computed. */
-  conditionsVersion: number;
-  isBlocked: boolean;
-  isClogged: boolean;
-  loss: number;
-  duplicate: number;
-  reorder: number;
-  corrupt: number;
-  delayFactor: number;
-  addedUs: number;
+  conditionsVersion = -1;
+  isBlocked = false;
+  isClogged = false;
+  loss = 0;
+  duplicate = 0;
+  reorder = 0;
+  corrupt = 0;
+  delayFactor = 1;
+  addedUs = 0;
   /** The probability that a message gets an extra delay. `jitterUs` is the longest such delay. */
-  jitter: number;
-  jitterUs: number;
+  jitter = 0;
+  jitterUs = 0;
   /** The link's bandwidth, or Infinity if it is unlimited. */
-  bytesPerSecond: number;
-  queueBytes: number;
+  bytesPerSecond = Infinity;
+  queueBytes = 0;
 
   /** When the last byte that was sent so far leaves the sender. This is later than now while bytes wait. */
-  idleFromUs: number;
+  idleFromUs = 0;
   /** The latest arrival of an ordered message. The next ordered message must arrive later. */
-  lastDueUs: number;
+  lastDueUs = 0;
   /** The quantile that determined the latency of the last message. */
-  lastQuantile: number;
+  lastQuantile = 0;
   /** The latest arrival time among the ordered messages whose arrival is final, because no fault can change it any more. */
-  lastSettledDueUs: number;
+  lastSettledDueUs = 0;
   /** Messages in flight whose arrival may still change with the conditions. Add to it with {@link addFlight}. */
-  flights: Flight[];
+  flights: Flight[] = NO_FLIGHTS;
   /** When `flights` reaches this length, the messages whose arrival time is final are removed from it. */
-  flightsMax: number;
+  flightsMax = FLIGHTS_MAX_FIRST;
   /** The messages that a `clog` fault holds back, in the order of their arrival. Add to the list with {@link addHeld}. */
-  held: Scheduled[];
+  held: Scheduled[] = NO_HELD;
+
+  constructor(from: Endpoint, to: Endpoint, place: number, settings: LinkSettings) {
+    this.from = from;
+    this.to = to;
+    this.place = place;
+    this.settings = settings;
+    this.delaySite = site(`${linkLabel(from, to)}/delay`);
+  }
 }
 
-export interface OtherSites {
-  readonly loss: Site;
-  readonly duplicate: Site;
-  readonly reorder: Site;
-  readonly copyDelay: Site;
-  readonly jitter: Site;
-  readonly reset: Site;
-}
+type OtherSites = Readonly<ReturnType<typeof createOtherSites>>;
 
 /** A message in flight that was sent while its link was slowed or had bytes queued. */
 export interface Flight {
@@ -92,48 +98,12 @@ export interface Flight {
   readonly first: Scheduled | null;
 }
 
-const FLIGHTS_MAX_FIRST = 64;
-/** An empty list that links share until they have a message in flight. It must never be modified. */
-const NO_FLIGHTS: Flight[] = [];
-const NO_HELD: Scheduled[] = [];
-
-export function createLink(from: Endpoint, to: Endpoint, place: number, settings: LinkSettings): Link {
-  return {
-    from,
-    to,
-    place,
-    settings,
-    delaySite: site(`${linkLabel(from, to)}/delay`),
-    otherSites: null,
-    conditionsVersion: -1,
-    isBlocked: false,
-    isClogged: false,
-    loss: 0,
-    duplicate: 0,
-    reorder: 0,
-    corrupt: 0,
-    delayFactor: 1,
-    addedUs: 0,
-    jitter: 0,
-    jitterUs: 0,
-    bytesPerSecond: Infinity,
-    queueBytes: 0,
-    idleFromUs: 0,
-    lastDueUs: 0,
-    lastQuantile: 0,
-    lastSettledDueUs: 0,
-    flights: NO_FLIGHTS,
-    flightsMax: FLIGHTS_MAX_FIRST,
-    held: NO_HELD,
-  };
-}
-
 export function otherSitesOf(link: Link): OtherSites {
   link.otherSites ??= createOtherSites(linkLabel(link.from, link.to));
   return link.otherSites;
 }
 
-function createOtherSites(label: string): OtherSites {
+function createOtherSites(label: string) {
   return {
     loss: site(`${label}/loss`),
     duplicate: site(`${label}/duplicate`),

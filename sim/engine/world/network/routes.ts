@@ -1,5 +1,5 @@
 import type { Kernel } from "../../kernel/kernel.ts";
-import { createLink, type Endpoint, type Link } from "./link.ts";
+import { type Endpoint, Link } from "./link.ts";
 import { type LinkCondition, LinkConditions } from "./link-conditions.ts";
 import { linkSettings, type LinkSettings, type NetworkOptions } from "./network-settings.ts";
 import { createPlaces, type Places } from "./places.ts";
@@ -32,9 +32,8 @@ export class Routes {
     this.places = createPlaces(machines, options.zones);
     this.indexOf = new Map(machines.map((id, index) => [id, index]));
     const between = linkSettings(machines, options);
-    const settingsOf = (from: string, to: string): LinkSettings =>
+    this.settingsOf = (from: string, to: string): LinkSettings =>
       from === to && options.slowLoopback !== true ? LOOPBACK : between(from, to);
-    this.settingsOf = settingsOf;
     this.transit = new Transit(kernel, this.conditions, longJourneyMs * 1000);
   }
 
@@ -69,7 +68,7 @@ export class Routes {
     }
     const settings = this.settingsOf(from.id, to);
     const place = fromIndex * this.endpoints.length + toIndex;
-    const link = createLink(from, this.endpoints[toIndex] as Endpoint, place, settings);
+    const link = new Link(from, this.endpoints[toIndex] as Endpoint, place, settings);
     (this.links[from.lane] ??= new Map()).set(to, link);
     return link;
   }

@@ -52,7 +52,8 @@ export class SurvivalCurve {
   private readonly logNormals: LogNormal[] = [];
   private readonly paretos: Pareto[] = [];
   private readonly needsLog: boolean;
-  private lastDensity = 0;
+  /** The probability density per millisecond at the delay last passed to `at`, ignoring point masses. */
+  density = 0;
 
   /** @param parts each with its probability as its weight, so that the weights add up to 1 */
   constructor(parts: readonly WeightedLatency[]) {
@@ -95,11 +96,6 @@ export class SurvivalCurve {
     this.needsLog = this.logNormals.length + this.paretos.length > 0;
   }
 
-  /** The probability density per millisecond at the delay last passed to `at`, ignoring point masses. */
-  get density(): number {
-    return this.lastDensity;
-  }
-
   /** The probability of a delay longer than `ms`. */
   at(ms: number): number {
     let survival = 0;
@@ -134,7 +130,7 @@ export class SurvivalCurve {
       survival += weight * normalTail(z);
       density += (weight * normalDensity(z)) / (sigma * ms);
     }
-    this.lastDensity = density;
+    this.density = density;
     return survival;
   }
 }

@@ -18,28 +18,20 @@ import { giveToServer } from "./controller.ts";
 /** Restored files get this modification time, so a file with any other time has been written to. */
 const UNCHANGED_S = 1_000_000_000;
 
-/** The entries of a folder; null stands for a file. */
-type Listing = ReadonlyMap<string, Listing | null>;
-
 export interface Snapshot {
   readonly path: string;
-  readonly listing: Listing;
+  /** The entries of the folder; null stands for a file. */
+  readonly listing: ReadonlyMap<string, Snapshot | null>;
 }
 
 /** Lists a folder recursively, without copying it. The folder must not change afterwards. */
 export function snapshotOf(path: string): Snapshot {
-  const entries = readdirSync(path, { withFileTypes: true }).filter(
-    (entry) => entry.isFile() || entry.isDirectory(),
-  );
-  return {
-    path,
-    listing: new Map(
-      entries.map((entry) => [
-        entry.name,
-        entry.isFile() ? null : snapshotOf(`${path}/${entry.name}`).listing,
-      ]),
-    ),
-  };
+  const listing = new Map<string, Snapshot | null>();
+  for (const entry of readdirSync(path, { withFileTypes: true })) {
+    if (entry.isFile()) listing.set(entry.name, null);
+    else if (entry.isDirectory()) listing.set(entry.name, snapshotOf(`${path}/${entry.name}`));
+  }
+  return { path, listing };
 }
 
 type Contents = ReadonlyMap<string, Contents | Uint8Array>;
@@ -56,7 +48,7 @@ export function readServerFiles(folder: string): ServerFiles {
     new Map(
       [...listing].map(([name, inner]) => [
         name,
-        inner === null ? readFileSync(`${path}/${name}`) : read({ path: `${path}/${name}`, listing: inner }),
+        inner === null ? readFileSync(`${path}/${name}`) : read(inner),
       ]),
     );
   return { id: randomUUID(), contents: read(snapshotOf(folder)) };
@@ -97,7 +89,7 @@ export class DataFolder {
     for (const name of readdirSync(to)) if (!listing.has(name)) rmSync(`${to}/${name}`, { recursive: true });
     for (const [name, inner] of listing) {
       if (inner === null) this.restoreFile(`${from}/${name}`, `${to}/${name}`);
-      else this.restore({ path: `${from}/${name}`, listing: inner }, `${to}/${name}`);
+      else this.restore(inner, `${to}/${name}`);
     }
   }
 

@@ -53,13 +53,8 @@ export async function openSource(connection: LiveConnection, recorded: Peer): Pr
       const atClusterTime = hello["lastWrite"]?.opTime.ts;
       const profile = await mongodbProfile((command) => run({ ...command, $db: "admin" }).catch(() => ({})));
       target.begin({ database, server: forLogin(profile, connection.peer.user === recorded.user) });
-      await copy(
-        run,
-        recorded,
-        collections,
-        target,
-        hasSnapshots && { readConcern: { level: "snapshot", atClusterTime } },
-      );
+      const snapshot = hasSnapshots && { readConcern: { level: "snapshot", atClusterTime } };
+      await copy(run, recorded, collections, target, snapshot);
     },
   };
 }

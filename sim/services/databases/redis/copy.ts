@@ -5,7 +5,7 @@ import { batchesOf } from "../../stores/keyed-rows.ts";
 import type { LiveConnection } from "../live/connection.ts";
 import type { Peer } from "../live/peer.ts";
 import type { OpenRows, Rows } from "../live/read-rows.ts";
-import type { Source } from "../live/source.ts";
+import type { IsLeftOut, Source } from "../live/source.ts";
 import { redisProfile } from "./settings.ts";
 
 type Command = readonly string[];
@@ -96,23 +96,18 @@ export async function openSource(connection: LiveConnection, recorded: Peer): Pr
         write(["FUNCTION", "LOAD", "REPLACE", fieldsOf(library)["library_code"] as string]);
       for (const { number } of databases) {
         write(["SELECT", number]);
-        for await (const keys of scan(run, number))
-          await copyKeys(
-            run,
-            keys.filter((key) => !target.isLeftOut(asText(key))),
-            write,
-          );
+        for await (const keys of scan(run, number, target.isLeftOut)) await copyKeys(run, keys, write);
       }
     },
   };
 }
 
-async function* scan(run: Run, database: string): AsyncGenerator<string[]> {
+async function* scan(run: Run, database: string, isLeftOut?: IsLeftOut): AsyncGenerator<string[]> {
   checked((await run([["SELECT", database]]))[0]);
   let [cursor, keys]: [string, string[]] = ["0", []];
   do {
     [cursor, keys] = checked((await run([["SCAN", cursor, "COUNT", String(KEYS_AT_ONCE)]]))[0]);
-    yield keys;
+    yield keys.filter((key) => isLeftOut?.(asText(key)) !== true);
   } while (cursor !== "0");
 }
 
@@ -204,12 +199,7 @@ export const openRows: OpenRows = async (connection, _marks, isLeftOut) => {
         if (name === "DEL") byKey.set(key, []);
         else byKey.get(key)?.push(command);
       }
-      for await (const keys of scan(run, number))
-        await copyKeys(
-          run,
-          keys.filter((key) => !isLeftOut(asText(key))),
-          write,
-        );
+      for await (const keys of scan(run, number, isLeftOut)) await copyKeys(run, keys, write);
       rows.set(
         number,
         [...byKey.values()].map((commands) => JSON.stringify(commands)),
