@@ -3,7 +3,7 @@
  * expire: the service decides when a session ends.
  */
 
-type Fields = Readonly<Record<string, string>>;
+export type Fields = Readonly<Record<string, string>>;
 
 interface Cookie {
   readonly name: string;

@@ -1,7 +1,5 @@
 /** Sends HTTP requests for all generated workloads, for logins, and for the `init` command. */
-import { headersFor } from "./cookies.ts";
-
-type Fields = Readonly<Record<string, string>>;
+import { type Fields, headersFor } from "./cookies.ts";
 
 export interface Connection {
   readonly url: string;

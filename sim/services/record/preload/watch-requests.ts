@@ -16,7 +16,7 @@ const MEDIA = /^content-type: *(?:(?:image|font|audio|video)\/|\S*(?:script|css|
 const CONTENT_LENGTH = /^content-length: *(\d+)/im;
 
 /** Returns the raw response head. Unlike `getHeaders()`, it includes the headers that were passed to `writeHead`. */
-const headOf = (response: ServerResponse): string => String(Reflect.get(response, "_header"));
+export const headOf = (response: ServerResponse): string => String(Reflect.get(response, "_header"));
 
 /** Called before the service receives a test's request. @param port 0 if the request has no socket */
 export type BeginRequest = (

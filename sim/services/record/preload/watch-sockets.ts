@@ -8,6 +8,7 @@ import { readMessages } from "../../wire/websocket.ts";
 import type { Handshake } from "../events.ts";
 import type { EventLog } from "./event-log.ts";
 import type { Hooks } from "./hooks.ts";
+import { headOf } from "./watch-requests.ts";
 
 /** After a message larger than this, that direction of the connection is no longer recorded. */
 const MESSAGE_BYTES_MAX = 2_000_000;
@@ -67,9 +68,7 @@ export function watchSockets(log: EventLog, hooks: Hooks, isOn: () => boolean): 
   hooks.before(ServerResponse.prototype, "writeHead", (_, response: ServerResponse) => {
     if (!isOn() || response.req.method !== "GET") return;
     function written(): void {
-      const isStream = /^HTTP\S+ 200[^]*\ncontent-type: *text\/event-stream/i.test(
-        String(Reflect.get(response, "_header")),
-      );
+      const isStream = /^HTTP\S+ 200[^]*\ncontent-type: *text\/event-stream/i.test(headOf(response));
       if (isStream && isWanted(response.req))
         log.note({
           type: "socket",

@@ -10,7 +10,7 @@ import { formOf } from "../script/to-script.ts";
 import { type ConfirmedLinks, type DoubtfulLinks, doubtfulLinksOf } from "./confirm-links.ts";
 import { type Behaviours, behavioursOf } from "./faithful-values.ts";
 import { LinkFinder, type Origins } from "./find-links.ts";
-import { learnLinks } from "./learn-links.ts";
+import { type Learning, learnLinks } from "./learn-links.ts";
 import { createNumberLinker } from "./link-numbers.ts";
 import { type Known, type Played, type Player } from "./player.ts";
 import { expectedResource, playAbout, readerOf } from "./resource-reads.ts";
@@ -91,7 +91,7 @@ export async function measureBaseline(
       ({ step, isRefused }) =>
         !step.isSignIn && step.isSignOut !== true && step.onlyIfStored !== true && isRefused !== true,
     );
-  const signOut = await findSignOut(working(), player, caller);
+  const signOut = await findSignOut(working(), learning);
   if (signOut !== undefined)
     templates.set(signOut.step.name, { ...signOut, step: { ...signOut.step, isSignOut: true } });
   await numbers.correctAll();
@@ -106,7 +106,7 @@ export async function measureBaseline(
   let hasRepeated = false;
   for (const template of working()) {
     if (template.isRead ? linksTo(template, service).length === 0 : isDeletion(template)) continue;
-    const { learned, witness, isUnique } = await learnToRepeat(template, working(), player, caller);
+    const { learned, witness, isUnique } = await learnToRepeat(template, working(), learning);
     templates.set(template.step.name, learned);
     if (isUnique === true && isUsedUp(template, player)) usedUp.push(template.step.name);
     if (
@@ -184,8 +184,7 @@ export async function measureBaseline(
 /** Detects that the last request is a logout: a read that worked before is now unauthorized. If so, signs in again. */
 async function findSignOut(
   working: readonly Template[],
-  player: Player,
-  caller: Caller,
+  { player, caller }: Learning,
 ): Promise<Template | undefined> {
   const { user } = player;
   const last = working.findLast(({ step }) => step.account !== VISITOR);
@@ -237,8 +236,7 @@ function moveToSetup(template: Template, templates: Map<string, Template>, playe
 async function learnToRepeat(
   template: Template,
   all: readonly Template[],
-  player: Player,
-  caller: Caller,
+  { player, caller }: Learning,
 ): Promise<{ learned: Template; witness?: Played; isUnique?: boolean }> {
   const { service } = player.user;
   const end = all.findIndex(({ step }) => step.name === template.step.name);
