@@ -176,7 +176,7 @@ function expectShown(lines: readonly string[], { stdout }: Ended): void {
   expect.soft(wrong, `the page shows lines that are not in this output:\n${stdout}`).toEqual([]);
 }
 
-/** These pages show the whole output of our commands, except for the progress lines and notes on stderr. */
+/** These pages show the whole output of our commands other than `init`, except for the progress lines and notes on stderr. */
 const SHOWS_WHOLE_OUTPUT = new Set(["README.md", "docs/cache-tutorial.md", "docs/tutorial.md"]);
 
 function expectWhole(lines: readonly string[], { stdout }: Ended): void {
@@ -222,6 +222,8 @@ describe.each(pages)("the documentation page %s", (page) => {
   addReaderFiles(cwd, page);
   const shown = steps.flatMap((step) => (step.kind === "output" ? step.lines : []));
   const columns = shown.some((line) => line.length > 100) ? 120 : 100;
+  const showsWhole = (step: Step | undefined): boolean =>
+    SHOWS_WHOLE_OUTPUT.has(page) && step?.kind === "command" && /^npx cache-sim (?!init)/.test(step.text);
 
   test.runIf(isFull || !COSTLY.has(page))("shows the output that its commands really print", async () => {
     let last: Ended | "real" | null = null;
@@ -238,12 +240,15 @@ describe.each(pages)("the documentation page %s", (page) => {
         );
       } else if (step.kind === "command" && isReal(step.text)) last = "real";
       else if (step.kind === "command" && (runsEverything || !isTriedElsewhere(step.text)))
-        last = await paste(step.text, cwd, columns, steps[index + 1]?.kind === "output");
+        last = await paste(
+          step.text,
+          cwd,
+          showsWhole(step) ? 100 : columns,
+          steps[index + 1]?.kind === "output",
+        );
       else if (step.kind === "output" && last !== "real") {
         if (last === null) throw new Error(`no command prints what the page shows: ${step.lines[0]}`);
-        const command = steps[index - 1];
-        const isOurs = command?.kind === "command" && command.text.startsWith("npx cache-sim");
-        (isOurs && SHOWS_WHOLE_OUTPUT.has(page) ? expectWhole : expectShown)(step.lines, last);
+        (showsWhole(steps[index - 1]) ? expectWhole : expectShown)(step.lines, last);
       }
     }
   });
