@@ -34,6 +34,7 @@ export function renderOutput(
       const simpleCases = listedCases(document.rows);
       return documentText({
         ...document,
+        writtenBy: `cache-sim ${packageVersion()}`,
         findings: listedFindings(document, comparison),
         ...(warnings.length > 0 && { warnings }),
         ...(tested.length > 0 && { tested }),

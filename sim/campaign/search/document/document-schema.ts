@@ -376,6 +376,7 @@ export const documentSchema = z
   .strictObject({
     kind: z.literal(DOCUMENT_KIND),
     version: z.literal(DOCUMENT_VERSION),
+    writtenBy: z.string().optional().describe("The release that wrote the report, such as cache-sim 0.2.0."),
     campaign: z.strictObject({
       identity: name,
       jobs: z

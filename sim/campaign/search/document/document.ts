@@ -25,6 +25,8 @@ export const DOCUMENT_VERSION = 1;
 export interface CampaignDocument {
   readonly kind: typeof DOCUMENT_KIND;
   readonly version: typeof DOCUMENT_VERSION;
+  /** The release that wrote the report's file. Version 0.1.0 did not set it. */
+  readonly writtenBy?: string;
   readonly campaign: {
     /** A hash that is equal for campaigns with the same scenarios, policies and seeds. */
     readonly identity: string;

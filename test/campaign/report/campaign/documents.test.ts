@@ -114,11 +114,14 @@ describe("merging the reports of shards", () => {
     expect(markdownSummary(merged, compareWith(merged, null))).toContain("(partial: no report of shard 2)");
   });
 
-  test.each(["html"] as const)("gives a report in %s that names the cache-sim version", (format) => {
-    const merged = mergeDocuments(shardsOf(shards));
-    const text = renderOutput(format, merged, compareWith(merged, null), { linkOf: () => null, checkout });
-    expect(text).toContain(`cache-sim ${packageVersion()}`);
-  });
+  test.each(["html", "markdown", "json"] as const)(
+    "gives a report in %s that names the cache-sim version",
+    (format) => {
+      const merged = mergeDocuments(shardsOf(shards));
+      const text = renderOutput(format, merged, compareWith(merged, null), { linkOf: () => null, checkout });
+      expect(text).toContain(`cache-sim ${packageVersion()}`);
+    },
+  );
 
   test("counts a shard that ran twice only once, using its complete report", () => {
     const [one, two, three] = shards as [(typeof shards)[0], (typeof shards)[0], (typeof shards)[0]];
