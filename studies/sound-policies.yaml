@@ -4,7 +4,6 @@ story: >
   What does a policy that promises something cost, and what does the plain design break that promises nothing? Both
   kinds meet the same partitions and the same crashes.
 scenario:
-  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: 5, replication: 3 }
   workload: { clients: 5, rate: 10/s, keys: 12, mix: { get: 6, set: 3, delete: 1 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
@@ -36,4 +35,3 @@ bounds:
   - availability >= 99.9%
   - stale-hits < 1%
   - read-p99 < 250ms in none
-cost: messages
