@@ -7,7 +7,6 @@ story: >
   Values live for one to three seconds, and the cache is told that wall clocks may be apart by 400 ms, and rates wrong by
   a thousandth. What does it cost to let values expire by wall clocks, and what by monotonic ones?
 scenario:
-  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: 3 }
   workload: { clients: 3, rate: 15/s, keys: 6, mix: { get: 7, set: 3 }, ttl: { lasts: 1s..3s } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
@@ -23,6 +22,5 @@ faults:
   drift: [{ kind: clock-drift, ppm: 100..1000, count: 2..4, lasts: 2s..8s }]
   jumps: [{ kind: clock-jump, by: 50ms..200ms, count: 1..3 }]
 measures: [hit-ratio, expired-keys, read-p99, availability, broken-keys, messages]
-cost: messages
 seeds: 20
 bounds: ["expired-keys = 0", "hit-ratio > 60%"]
