@@ -78,7 +78,7 @@ export async function protocolFigures(
       const flags = ["--time-budget", "1h", "--fail-fast", "--workers", "1", "--reports", FOLDER];
       const { text, cpuMs } = await cacheSim(["run", "--policy", `${base}.mjs`, ...flags], cpuMsMax);
       writeFileSync(`${base}.run.txt`, text);
-      const runs = /(?:OK|FAILED): .*; ([\d,]+ runs?)/.exec(text)?.[1];
+      const runs = /(?:OK|FAILED):[^;]*;\s+([\d,]+ runs?)/.exec(text)?.[1];
       if (runs === undefined) throw new Error(`the search ended without a verdict: see ${base}.run.txt`);
       const [, title = "no failure", replay] =
         /UNEXPECTED problem.*\n\n(.*)[^]*?cache-sim(?:\.js)? replay (.*)/.exec(text) ?? [];
@@ -96,7 +96,7 @@ export async function protocolFigures(
         ["shrink", ...replay.split(" "), ...failure, "--candidates", "300", "--out", plan],
         Infinity,
       );
-      const explained = await cacheSim(["explain", plan, ...failure, "--runs", "1"], Infinity);
+      const explained = await cacheSim(["explain", plan, ...failure, "--runs", "1", "--full"], Infinity);
       writeFileSync(`${base}.explain.txt`, `Faulty step: ${bug.step}\n\n${explained.text}`);
       const verb = explained.text.includes(`"${bug.message}"`) ? "shows" : "LACKS";
       print(`    ${base}.explain.txt ${verb} the message "${bug.message}" of the faulty step`);
