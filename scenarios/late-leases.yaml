@@ -11,7 +11,7 @@ tags: [network, features]
 story: >
   Nodes keep reading near copies, while their leases arrive late and the invalidations later still. No copy may outlive its lease.
 
-weight: 5
+weight: 15
 
 cluster: { machines: 6, replication: 1 }
 
@@ -21,13 +21,13 @@ network:
   reorder: 100%
   messages:
     # A fast read would see the new value while the grant is on its way, and drop the copy.
-    read-reply: { latency: { kind: uniform, min: 70ms, max: 95ms } }
-    watch-reply: { latency: { kind: uniform, min: 70ms, max: 95ms } }
-    renew-reply: { latency: { kind: uniform, min: 70ms, max: 95ms } }
+    read-reply: { latency: { kind: uniform, min: 88ms, max: 92ms } }
+    watch-reply: { latency: { kind: uniform, min: 88ms, max: 92ms } }
+    renew-reply: { latency: { kind: uniform, min: 88ms, max: 92ms } }
     invalidate: { latency: { kind: uniform, min: 200ms, max: 600ms } }
 
 # A node drops its copy when it writes the key itself, so writes are rare.
-workload: { clients: 6, operations: 24, keys: 1, mix: { near: 15, set: 1 }, think: 30ms..70ms }
+workload: { clients: 6, operations: 24, keys: 1, mix: { near: 9, set: 1 }, think: 10ms..40ms }
 
 swarm: false
 phases: { safety: 3s, settle: 2500ms, audit: 1500ms }
