@@ -4,7 +4,7 @@ import { type BaselineComparison, groupCompared } from "../../search/document/ba
 import type { CampaignDocument, DocumentRow } from "../../search/document/document.ts";
 import type { CampaignReport } from "../../search/ledger.ts";
 import { hasResult, runCountOf, trialCountsOf, unracedIn } from "../../trials/trial-tally.ts";
-import { counted, span } from "../text/units.ts";
+import { count, counted, span } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
 import { listedCases } from "./simple-cases.ts";
 
@@ -38,7 +38,9 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
     sumOf(lists, (list) => list.caseCount),
   ];
   const limits = [
-    ...(ranCount === caseCount ? [] : [`only ${ranCount} of ${counted(caseCount, "simple case")} ran`]),
+    ...(ranCount === caseCount
+      ? []
+      : [`only ${count(ranCount)} of ${counted(caseCount, "simple case")} ran`]),
     ...(unraced.size === 0
       ? []
       : [`${counted(unraced.size, "route")} could not be raced against every rival`]),
