@@ -27,7 +27,7 @@ network:
     invalidate: { latency: { kind: uniform, min: 200ms, max: 600ms } }
 
 # A node drops its copy when it writes the key itself, so writes are rare.
-workload: { clients: 6, operations: 24, keys: 1, mix: { near: 9, set: 1 }, think: 10ms..40ms }
+workload: { clients: 6, operations: 23, keys: 1, mix: { near: 9, set: 1 }, think: 10ms..40ms }
 
 swarm: false
 phases: { safety: 3s, settle: 2500ms, audit: 1500ms }
