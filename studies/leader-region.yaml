@@ -30,5 +30,6 @@ settings:
   ireland: { leader: ireland }
 measures: [read-p50, read-p90, write-p50, write-p90, cross-zone-bytes]
 bounds: ["write-p50 < 100ms", "availability >= 99%", "write-zone-tolerance >= 1"]
+# The leader's region is chosen for the clients' latency, so that is the cost.
 cost: read-p50
 seeds: 20
