@@ -17,7 +17,7 @@ export const SET_FACTS: Readonly<Record<keyof typeof SCENARIO_SETS, SetFacts>> =
   general: { purpose: "core, plus all scenarios for any system", cpuSeconds: 48 },
   dense: { purpose: "Many faults in short runs, for Node.js services", cpuSeconds: 9 },
   replicas: { purpose: "Elections and leases of replicated services", cpuSeconds: 5 },
-  leaders: { purpose: "Faults that follow the leader of replicated services", cpuSeconds: 7 },
+  leaders: { purpose: "Faults aimed at a replicated service's leader", cpuSeconds: 7 },
   protocol: { purpose: "Faults aimed at the messages of a policy", cpuSeconds: 21 },
   features: { purpose: "The cache's members, expiry, eviction, journals", cpuSeconds: 176 },
   fuzz: { purpose: "Fuzzers of the cache's components", cpuSeconds: 31 },
