@@ -14,9 +14,22 @@ test("a campaign gives identical output and files with one worker and with two",
   const folders = [scenarioFolder(), scenarioFolder()];
   const [one, two] = await Promise.all(
     folders.map((cwd, index) =>
-      cli(["run", "partition-heal", "calm", "--plans", "--seeds", "1..4", "--workers", String(index + 1)], {
-        cwd,
-      }),
+      cli(
+        [
+          "run",
+          "partition-heal",
+          "calm",
+          "--full",
+          "--plans",
+          "--seeds",
+          "1..4",
+          "--workers",
+          String(index + 1),
+        ],
+        {
+          cwd,
+        },
+      ),
     ),
   );
   expect(one?.code).toBe(0);

@@ -61,7 +61,7 @@ test("a long-running search saves each finding's files, and does not report that
   expect(linesOf(second.stdout)[0]).toMatch(/^the hunt resumes after \d+ runs?; report: hunt.index\.html$/);
   expect(linesOf(second.stdout)[0]).toContain(` ${before} run`);
   expect(second.stdout).toMatch(/^FAILED: \d+ unexpected problems?; /m);
-  expect(second.stdout).not.toContain("linearizable  ");
+  expect(second.stdout).not.toContain("linearizable violated");
 });
 
 describe("rerunning the same command resumes a long-running search", () => {

@@ -14,7 +14,7 @@ test("one command finds the five defects of the shop, and none in the repaired o
     "--run-limit",
     "10m",
   ]);
-  const found = [...stdout.matchAll(/^bad-night, (\w+): (.+?) {2}\d+ of 12 seeds/gm)];
+  const found = [...stdout.matchAll(/^bad-night, (\w+): (.+?) violated in \d+ of 12 seeds/gm)];
   expect(found.map(([, variant, name]) => `${variant}: ${name}`).toSorted()).toEqual([
     "hasty: each invoice has its own number",
     "hasty: nobody gets a mail twice",

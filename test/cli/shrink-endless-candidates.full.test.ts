@@ -6,7 +6,7 @@ import { cli, type CliOptions, emptyFolder, root } from "../support/cli.ts";
 import { isFull } from "../support/depth.ts";
 
 const SCENARIO = join(root, "scenarios/isolated-writer.yaml");
-const SHRINK = ["shrink", SCENARIO, "--policy", "./mine.mjs", "--seed", "1", "--candidates", "25"];
+const SHRINK = ["shrink", SCENARIO, "--policy", "./mine.mjs", "--seed", "1", "--candidates", "25", "--full"];
 
 /** Runs a command with the plain policy, which does harm once n3 is left out. */
 function withHarm(harm: string, words: readonly string[], options: CliOptions = {}) {

@@ -72,7 +72,9 @@ test.runIf(isFull)(
     const { stdout } = await cli([...words, "--full", "--shrink-budget", "1ms", "--run-limit", "10m"], {
       cwd: folder,
     });
-    expect(stdout.match(/^stalls, .*(?= {2}1 of 1)/gm)).toEqual(["stalls, hasty: nobody is paid twice"]);
+    expect(stdout.match(/^stalls, .*(?= violated in 1 of 1)/gm)).toEqual([
+      "stalls, hasty: nobody is paid twice",
+    ]);
     expect(stdout).toMatch(/^stalls +careful +1 +clean/m);
     // The repair adds a header to this call.
     const lines = readFileSync(`${folder}/worker.mjs`, "utf8").split("\n");

@@ -38,9 +38,12 @@ test.runIf(isFull).each(Object.entries(FINDINGS))(
     const text = readFileSync(join(cwd, isByHand ? "by-hand.sim.ts" : "api.sim.ts"), "utf8");
     async function search(file: string, content: string, ...flags: string[]): Promise<string> {
       writeFileSync(join(cwd, file), content);
-      const { stdout } = await cli(["run", "races", "--system", `./${file}`, "--workers", "1", ...flags], {
-        cwd,
-      });
+      const { stdout } = await cli(
+        ["run", "races", "--system", `./${file}`, "--workers", "1", "--full", ...flags],
+        {
+          cwd,
+        },
+      );
       return stdout.replaceAll(/\s+/g, " ");
     }
     expect(await search("racy.sim.ts", text.replace('FIXED: "1"', 'FIXED: "0"'), "--fail-fast")).toContain(

@@ -41,9 +41,12 @@ test.each(
     2,
   ),
 )("the search finds a race behind a rate limit for %s", async (_, options) => {
-  const { stdout, stderr } = await cli("run races --system ./shop.sim.ts --seed 1 --workers 1".split(" "), {
-    cwd: limitedBy(options),
-  });
+  const { stdout, stderr } = await cli(
+    "run races --system ./shop.sim.ts --seed 1 --workers 1 --full".split(" "),
+    {
+      cwd: limitedBy(options),
+    },
+  );
   expect(stdout + stderr).toContain("2 of 2 operations succeed (8 of 8 requests)");
   expect(stdout + stderr).not.toContain("not tried");
   expect(stdout).toContain("Two POST /items both got 201");

@@ -89,7 +89,7 @@ function expectReplayed({ code, output }: { code: number | null; output: string 
   expect(code, output).toBe(0);
 }
 
-const RACES = ["run", "races", ...SYSTEM, "--workers", "1"];
+const RACES = ["run", "races", ...SYSTEM, "--workers", "1", "--full"];
 
 test("a recorded test suite with uncommitted fixtures and a fake clock reveals a double-sale race", async () => {
   const { cwd, run, record } = await seats("node", "fastify", "postgres");
@@ -109,7 +109,7 @@ test("a recorded test suite with uncommitted fixtures and a fake clock reveals a
       expect(readFileSync(join(cwd, name), "utf8")).not.toContain(secret);
   if (!isFull) return;
 
-  const scaled = await run("run", "scale-out", ...SYSTEM, "--workers", "1");
+  const scaled = await run("run", "scale-out", ...SYSTEM, "--workers", "1", "--full");
   expect(scaled.output).toMatch(/Scale-out: compared (\d+) of \1 sequences/);
   expect(scaled.code).toBe(0);
   expect(await run("run", "calm", ...SYSTEM)).toMatchObject({

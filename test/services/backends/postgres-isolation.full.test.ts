@@ -40,10 +40,12 @@ test.runIf(hasPostgres && process.platform === "linux")(
   "a service on PostgreSQL shows in simulated runs what its isolation level permits",
   async () => {
     const system = "./examples/postgres/lists.sim.ts";
-    const { code, stdout } = await cli(["run", "calm", "--system", system, "--seeds", "1..2"], { cwd: root });
+    const { code, stdout } = await cli(["run", "calm", "--system", system, "--seeds", "1..2", "--full"], {
+      cwd: root,
+    });
     expect(code).toBe(0);
-    expect(stdout).toMatch(/read-committed: snapshot-isolation +2 of 2 seeds/);
-    expect(stdout).toMatch(/repeatable-read: serializable +2 of 2 seeds/);
+    expect(stdout).toMatch(/read-committed: snapshot-isolation violated in 2 of 2 seeds/);
+    expect(stdout).toMatch(/repeatable-read: serializable violated in 2 of 2 seeds/);
     expect(stdout).not.toMatch(/^calm, serializable: /m);
   },
 );
