@@ -5,7 +5,6 @@ import { reasonOf } from "../engine/registry/expected-violations.ts";
 import type { TrialTask } from "../campaign/search/require-end.ts";
 import { runBatch } from "../campaign/search/run-batch.ts";
 import type { WorkerSetup } from "../campaign/search/worker-pool.ts";
-import { packageVersion } from "../engine/files/package-files.ts";
 import { holdGuards } from "../engine/kernel/guards.ts";
 import { findSubject, loadRegistry, optionsFor, planOf, type Registry } from "../engine/registry/registry.ts";
 import { withFilesOf, withFilesOfPlan } from "../engine/registry/with-files.ts";
@@ -22,6 +21,7 @@ import type { PageTask } from "./commands/page-thread.ts";
 import { scenarioOperationCount } from "../engine/plan/arrivals.ts";
 import { limitHeapGrowth } from "./tune-v8.ts";
 import { runTrials } from "./library/systems.ts";
+import { thisWriter } from "../campaign/report/run/trace-lines.ts";
 
 type Task =
   | (BatchTask & { readonly kind: "batch" })
@@ -127,7 +127,7 @@ async function pageOf(
   return htmlPage(await replayWithinMemory(plan, optionsFor(own, plan)), {
     command,
     whyExpected: reasonOf(own, plan, isStrict),
-    writer: { code: packageVersion(), node: process.version },
+    writer: thisWriter(),
     facts,
   });
 }

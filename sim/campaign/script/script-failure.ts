@@ -2,7 +2,6 @@
 import { resolve } from "node:path";
 import type { Violation } from "../../engine/contract/invariant.ts";
 import { outputText } from "../../engine/files/output.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import { writeFileWholeSync } from "../../engine/files/write-file.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
 import { shown } from "../../engine/plan/load/load-problem.ts";
@@ -15,6 +14,7 @@ import { plainPage } from "../report/text/page.ts";
 import { faultListText, type PlacedFault } from "./placed-fault.ts";
 import { type FinishedRun, SCRIPT, type ScriptRunner } from "./script-runner.ts";
 import type { ScriptSetup } from "./script-target.ts";
+import { thisWriter } from "../report/run/trace-lines.ts";
 
 /** The error that `simulate()` rejects with. If the script has thrown an error, this is the same object. */
 export interface SimulationFailure extends Error {
@@ -110,7 +110,7 @@ async function writeReport<Api>(
       command: `simulate({ ...options, seed: ${seed}${list} }, script)`,
       timeline: timeline?.rows(),
       whyExpected: runner.excusesOf(outcome),
-      writer: { code: packageVersion(), node: process.version },
+      writer: thisWriter(),
     },
     await runner.setup.testSource?.(),
   );

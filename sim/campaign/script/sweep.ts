@@ -3,7 +3,7 @@
  * response and be late, in separate runs. Calls that appear only after a fault are tried too, with a second fault on top of the
  * first.
  */
-import { memoized } from "../../engine/kernel/collections.ts";
+import { countEach, memoized } from "../../engine/kernel/collections.ts";
 import { createDraw } from "../../engine/kernel/draw.ts";
 import { namelessText } from "../../engine/shrink/signature.ts";
 import { wholeMicros } from "../../engine/world/quantities/quantity-text.ts";
@@ -275,9 +275,7 @@ export class Sweep {
   }
 
   private countSites(calls: readonly TrackedCall[]): Map<string, number> {
-    const counts = new Map<string, number>();
-    for (const call of calls) counts.set(this.siteOf(call), (counts.get(this.siteOf(call)) ?? 0) + 1);
-    return counts;
+    return countEach(calls.map((call) => this.siteOf(call)));
   }
 }
 

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { isInvariantFile } from "../../engine/contract/invariant-file.ts";
 import { subjectIdentity } from "../../engine/contract/subject-text.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
@@ -9,6 +8,7 @@ import { severityOf } from "./severity.ts";
 import { comparableShape, formerShapeOf } from "../../engine/shrink/signature.ts";
 import { splitCause } from "../trials/trial-cause.ts";
 import { isTrialScenario } from "../trials/trials.ts";
+import { shortHash } from "../../engine/files/short-hash.ts";
 
 /** All the findings that share one cause, across scenarios and symptoms. */
 export interface FindingGroup {
@@ -156,8 +156,4 @@ function smallestProof(findings: readonly Finding[]): Finding {
 
 function proofSize({ violation }: Finding): number {
   return violation?.operations.length ?? 0;
-}
-
-function shortHash(text: string): string {
-  return createHash("sha256").update(text).digest("hex").slice(0, 8);
 }

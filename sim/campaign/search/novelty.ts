@@ -1,5 +1,4 @@
-import type { BehaviourTally } from "./behaviour-tally.ts";
-import { TRANSITIONS_KEPT } from "./behaviour-tally.ts";
+import { type BehaviourTally, TRANSITIONS_KEPT } from "./behaviour-tally.ts";
 import { countSeeds, type SeedRange } from "../../engine/registry/job.ts";
 
 /** Whether more seeds still find new behaviour. */

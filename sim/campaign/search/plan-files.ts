@@ -1,6 +1,6 @@
 /** File names for a run's plan, HTML page and shrunk plans. */
-import { createHash } from "node:crypto";
 import type { Plan } from "../../engine/contract/plan.ts";
+import { shortHash } from "../../engine/files/short-hash.ts";
 
 type Run = Pick<Plan, "scenario" | "policy" | "seed">;
 
@@ -29,6 +29,6 @@ function nameOf({ scenario, policy, seed }: Run): string {
 /** Shortens a name so that an extension still fits. The end of a name that is too long is replaced by its hash and the seed. */
 function fitted(name: string, seed: number): string {
   if (name.length <= NAME_MAX) return name;
-  const end = `-${createHash("sha256").update(name).digest("hex").slice(0, 8)}-${seed}`;
+  const end = `-${shortHash(name)}-${seed}`;
   return name.slice(0, NAME_MAX - end.length) + end;
 }

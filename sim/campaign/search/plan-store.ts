@@ -1,10 +1,10 @@
 /** Stores failing plans on disk: in the reports folder, the regressions, a corpus, or `failing-plans/` next to a test. */
-import { createHash } from "node:crypto";
 import { existsSync, readdirSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Plan } from "../../engine/contract/plan.ts";
 import { writeFileWholeSync } from "../../engine/files/write-file.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
+import { shortHash } from "../../engine/files/short-hash.ts";
 
 /** A folder of plans. Files are written atomically, and disk errors are thrown. */
 export interface PlanStore {
@@ -75,7 +75,7 @@ export function keptFolder(testFile: string, testName: string): string {
   const name = words.slice(0, TEST_NAME_MAX).replaceAll(/^-+|-+$/g, "");
   const folder = join(dirname(testFile), "failing-plans", name === "" ? "unnamed" : name);
   if (words.length <= TEST_NAME_MAX && /^\p{ASCII}*$/u.test(testName)) return folder;
-  return `${folder}.${createHash("sha256").update(testName).digest("hex").slice(0, DIGEST_LENGTH)}`;
+  return `${folder}.${shortHash(testName, DIGEST_LENGTH)}`;
 }
 
 /** The store for plans that made a test fail. If its folder is committed, other developers run those plans too. */

@@ -10,7 +10,6 @@ import {
 import { basename, join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { warningsOf } from "../../engine/contract/invariant.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
@@ -71,6 +70,7 @@ import { warnOnce } from "./warn-once.ts";
 import { existsSync } from "node:fs";
 import { isTrialScenario } from "../trials/trials.ts";
 import { reporterOf } from "../report/calls/call-reporter.ts";
+import { thisWriter } from "../report/run/trace-lines.ts";
 
 export interface CheckScenarioOptions {
   /** The policy to test, as for `cache-sim run --policy`. Default: the scenario's policy, or else `abd`. */
@@ -309,7 +309,7 @@ function pageAddress(
       htmlPage(replayed, {
         command: replayLineOf(file),
         whyExpected: reasonOf(registry, replayed.outcome.plan, isStrict),
-        writer: { code: packageVersion(), node: process.version },
+        writer: thisWriter(),
       });
     const path = keepPage(file, page);
     return page === null ? null : pathToFileURL(path).href;

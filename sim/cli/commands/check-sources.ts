@@ -7,6 +7,7 @@ import { pushTo } from "../../engine/kernel/collections.ts";
 import { readTextFile } from "../../engine/plan/load/load-file.ts";
 import { unpack } from "../../engine/files/unpack.ts";
 import { loadedOrThrow, UsageError } from "../usage-error.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 export interface CheckSource {
   readonly file: string;
@@ -101,11 +102,7 @@ function isFolder(path: string): boolean {
 
 /** Returns the file's status, or undefined if it cannot be accessed. Opening the file later reports the reason. */
 function statsOf(path: string): Stats | undefined {
-  try {
-    return statSync(path);
-  } catch {
-    return undefined;
-  }
+  return tryOr(() => statSync(path), undefined);
 }
 
 const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json(?:\.gz)?$/;

@@ -5,7 +5,6 @@ import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { workedIn } from "../../engine/check/untested.ts";
 import { type Violation, warningsOf } from "../../engine/contract/invariant.ts";
 import type { Plan, PlanRegression } from "../../engine/contract/plan.ts";
-import { packageVersion } from "../../engine/files/package-files.ts";
 import { optionsFor, type Registry } from "../../engine/registry/registry.ts";
 import { succeededIn } from "../../engine/shrink/failure.ts";
 import { shrink } from "../../engine/shrink/shrink.ts";
@@ -13,6 +12,7 @@ import { openedOn } from "../../engine/trace/opened-on.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
 import { excerptAt } from "../../services/calls/source-secrets.ts";
 import { replayWithinMemory } from "../watch-replay.ts";
+import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 
 export interface DiagnoseTask {
   readonly kind: "diagnose";
@@ -69,7 +69,7 @@ export async function diagnose(task: DiagnoseTask, registry: Registry): Promise<
   const retest = { worked: workedIn(replayed.outcome.record), ...succeededIn(plan, violation) };
   if (pageCommand === null) return { plan, story, retest, page: null };
   const { htmlPage } = await import("../../campaign/report/html/index.ts");
-  const writer = { code: packageVersion(), node: process.version };
+  const writer = thisWriter();
   const whyExpected = reasonOf(registry, plan, isStrict);
   return { plan, story, retest, page: htmlPage(replayed, { command: pageCommand, whyExpected, writer }) };
 }

@@ -11,6 +11,7 @@ import {
 import { hostname } from "node:os";
 import { UsageError } from "../usage-error.ts";
 import { writeProblem } from "../write-problem.ts";
+import { ignoringErrors } from "../../engine/kernel/try-or.ts";
 
 /** Prevents two `hunt` commands from writing the same report. A lock left behind by a killed process is ignored. */
 export interface HuntLock {
@@ -39,11 +40,8 @@ export function lockHunt(file: string): HuntLock {
   }
   return {
     refresh() {
-      try {
-        utimesSync(file, new Date(), new Date());
-      } catch {
-        // The lock file was deleted, presumably to start another `hunt` command, so do not recreate it.
-      }
+      // If the lock file was deleted, presumably to start another `hunt` command, do not recreate it.
+      ignoringErrors(() => utimesSync(file, new Date(), new Date()));
     },
     release: () => rmSync(file, { force: true }),
   };

@@ -1,5 +1,4 @@
 /** Saves one plan for each finding of a campaign, whatever its kind and its system, in the folder that `verify` reads. */
-import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import type { CampaignDocument, KeptPlan } from "../../campaign/search/document/document.ts";
 import { type FindingGroup, groupFindings } from "../../campaign/search/finding-groups.ts";
@@ -20,6 +19,7 @@ import {
 import { printLines } from "../context.ts";
 import { knownNames } from "../known.ts";
 import { writeProblem } from "../write-problem.ts";
+import { shortHash } from "../../engine/files/short-hash.ts";
 
 /** Draws the plan of a finding, and records the finding in it. Returns null if no plan can show the finding. */
 export type FailingPlanOf = (finding: Finding) => FailingPlan | null;
@@ -108,8 +108,7 @@ function setAside(store: PlanStore, id: string, next: Plan): void {
 /** A hash of what a campaign searched: the policy, the scenario as it was then, and for a bound its seeds. */
 function searchOf(plan: Plan): string {
   const { digest, seeds } = savedFailureOf(plan)?.origin ?? {};
-  const text = JSON.stringify([plan.policy, plan.scenario, digest, seeds]);
-  return createHash("sha256").update(text).digest("hex").slice(0, 8);
+  return shortHash(JSON.stringify([plan.policy, plan.scenario, digest, seeds]));
 }
 
 /** The most plans that one campaign saves for a finding. */

@@ -22,6 +22,7 @@ import { realWords, rejectFlagsWithReal } from "./real-flags.ts";
 import { realPageName, type RealPlan, runReal, type RealOutcomes } from "./real-runs.ts";
 import { oneSeedRemark } from "../parse/parse-seeds.ts";
 import { withFixedPhases } from "../../engine/contract/plan.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 
 const SEEDS_USUAL: SeedRange = { first: 1, last: 1 };
 
@@ -122,8 +123,7 @@ async function compareWorlds(runs: readonly RealOutcomes[]): Promise<ComparedWor
     if (outcomes.length === 0) continue;
     const { scenario, policy } = real.plan;
     const name = `${scenario} ${policy}`;
-    const row = rows.get(name) ?? { scenario, simulated: [], real: [] };
-    rows.set(name, row);
+    const row = memoized(rows, name, () => ({ scenario, simulated: [], real: [] }));
     row.real.push(...outcomes);
     row.simulated.push(await real.simulate());
   }

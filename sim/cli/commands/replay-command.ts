@@ -11,6 +11,7 @@ import { knownNames } from "../known.ts";
 import type { ReplayFlags } from "../routes/replay.ts";
 import { isInspected } from "./replay-flags.ts";
 import { replayInThread } from "./replay-watchdog.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 /** Replays a plan. User code may loop forever, so it is loaded and run in a worker thread that this thread can terminate. */
 async function replayCommand(context: CliContext, flags: ReplayFlags, ...words: string[]): Promise<ExitCode> {
@@ -36,11 +37,7 @@ function namesOwnCode(source: string, { system, policy, invariant }: ReplayFlags
 
 /** Whether this is a regular file. Reading a pipe would consume its contents. */
 function canBeReadTwice(file: string): boolean {
-  try {
-    return statSync(file).isFile();
-  } catch {
-    return false;
-  }
+  return tryOr(() => statSync(file).isFile(), false);
 }
 
 export default toAction(replayCommand);

@@ -33,6 +33,7 @@ import { type CampaignSettings, type FailingPlanOf, withFinding } from "./keep-f
 import type { CorpusFailure } from "./kept-plans.ts";
 import { pagesOf } from "./page-thread.ts";
 import type { RunFlags } from "../routes/run.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 export interface FindingPlans {
   readonly registry: Registry;
@@ -59,12 +60,9 @@ export function findingPlans(
     findings,
     planOf(finding) {
       const job = jobOf(finding);
-      try {
-        return job === undefined ? null : planOf(registry, job, finding.seed, finding.violation?.suspect);
-      } catch {
-        // Ignore the error. It is the same error that made the run fail, and the finding already reports it.
-        return null;
-      }
+      if (job === undefined) return null;
+      // An error here is the same error that made the run fail, and the finding already reports it.
+      return tryOr(() => planOf(registry, job, finding.seed, finding.violation?.suspect), null);
     },
     failingPlanOf(finding) {
       const [job, plan] = [jobOf(finding), plans.planOf(finding)];

@@ -13,6 +13,7 @@ import type { StudyReport } from "../../experiments/study/explore.ts";
 import { scenariosOf, type Study } from "../../experiments/study/study.ts";
 import { tryWrite, writeProblem } from "../write-problem.ts";
 import { pagesOf } from "./page-thread.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 export interface StudyReportsOptions {
   readonly folder: string;
@@ -92,11 +93,7 @@ async function removePages(folder: string): Promise<void> {
  */
 function planOfRun(study: Study, { policy, under, seed }: BrokenRun, registry: Registry): Plan | null {
   const scenario = scenariosOf(study).get(under);
-  try {
-    return scenario === undefined ? null : planOf(registry, { scenario, policy }, seed);
-  } catch {
-    return null;
-  }
+  return scenario === undefined ? null : tryOr(() => planOf(registry, { scenario, policy }, seed), null);
 }
 
 const PAGE = /-seed-\d+\.html$/;

@@ -1,9 +1,9 @@
 /** Saves a copy of a file, unless one already exists. Both the preload script and `record` call this, without a lock. */
-import { createHash } from "node:crypto";
 // oxlint-disable-next-line no-restricted-imports -- A copy must keep its secrets, and is no output.
 import fs from "node:fs";
 import { join } from "node:path";
 import { SESSION } from "./events.ts";
+import { shortHash } from "../../engine/files/short-hash.ts";
 
 /** Captured before the preload script wraps these functions. */
 const { chmodSync, copyFileSync, readdirSync, renameSync, statSync, writeFileSync } = fs;
@@ -11,9 +11,6 @@ const { chmodSync, copyFileSync, readdirSync, renameSync, statSync, writeFileSyn
 export const FILE_BYTES_MAX = 256_000_000;
 /** Suffixes of a copy's companion files: one holds the original path, and the other marks that the file did not exist. */
 export const [PATH_ENDING, ABSENT_ENDING] = [".path", ".absent"];
-
-export const shortHash = (text: string, length: number): string =>
-  createHash("sha256").update(text).digest("hex").slice(0, length);
 
 /** A hash that shows whether two processes have the same value for a variable, but is too short to reveal the value. */
 export const markOf = (name: string, value: string): string => shortHash(`${name}=${value}`, 6);

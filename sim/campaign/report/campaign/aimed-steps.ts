@@ -4,6 +4,7 @@ import { HIT_FEATURE } from "../../../engine/contract/program-steps.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
 import { indented, wrap } from "../text/wrap.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 /**
  * For each kind of step of the tested programs, such as a database call, counts the runs in which each effect of an `aimed` fault
@@ -14,8 +15,7 @@ function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>>
   for (const [feature, runs] of rows.flatMap(({ tally }) => tally.behaviour.features)) {
     if (!feature.startsWith(HIT_FEATURE)) continue;
     const [, effect = "", ...parts] = feature.split("/");
-    const effects = steps.get(parts.join("/")) ?? new Map<string, number>();
-    steps.set(parts.join("/"), effects);
+    const effects = memoized(steps, parts.join("/"), () => new Map());
     if (effect !== "") effects.set(effect, (effects.get(effect) ?? 0) + runs);
   }
   return steps;

@@ -2,7 +2,7 @@ import type { KeptPlan } from "../../search/document/document.ts";
 import { commandLine } from "../text/command-line.ts";
 import type { Page } from "../text/page.ts";
 import { visible } from "../text/visible.ts";
-import { indented, wrap } from "../text/wrap.ts";
+import { paragraph } from "../text/wrap.ts";
 
 /** The name under which reports list saved regression and corpus plans that had an unexpected result. */
 export const KEPT_PLANS = "kept plans";
@@ -16,16 +16,16 @@ export function keptPlanCommand({ file }: Pick<KeptPlan, "file">): string {
   return commandLine(["npx", "cache-sim", "replay", file]);
 }
 
-export function renderKeptPlans(plans: readonly KeptPlan[], { style, width }: Page): string[] {
+export function renderKeptPlans(plans: readonly KeptPlan[], page: Page): string[] {
   if (plans.length === 0) return [];
   return [
     "",
-    style.bad("Kept plans with an unexpected result"),
+    page.style.bad("Kept plans with an unexpected result"),
     ...plans.flatMap((plan) => [
       "",
-      style.bad(visible(keptPlanTitle(plan))),
-      ...indented(wrap(visible(plan.summary), width - 2), "  "),
-      `  ${style.command(keptPlanCommand(plan))}`,
+      page.style.bad(visible(keptPlanTitle(plan))),
+      ...paragraph(plan.summary, page),
+      `  ${page.style.command(keptPlanCommand(plan))}`,
     ]),
   ];
 }

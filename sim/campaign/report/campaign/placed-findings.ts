@@ -1,5 +1,4 @@
 /** Attaches each distinct failure or warning to a line in the repository, for display in a pull request. */
-import { createHash } from "node:crypto";
 import { isSubjectFile, systemFileOf } from "../../../engine/contract/subject-file.ts";
 import { namelessText } from "../../../engine/shrink/signature.ts";
 import { type BaselineComparison, groupCompared } from "../../search/document/baseline.ts";
@@ -9,6 +8,7 @@ import { findingCommand, scenarioFileOf, storyOf, storyText, type CaseStory } fr
 import { listedWarnings, warningTitle } from "./check-warnings.ts";
 import { groupNotes, groupSeeds, groupTitle } from "./group-text.ts";
 import { keptPlanCommand, keptPlanTitle } from "./kept-plans.ts";
+import { shortHash } from "../../../engine/files/short-hash.ts";
 
 export interface Checkout {
   /** Converts a path to a `/`-separated one from the repository root. Returns null for a file outside the repository. */
@@ -95,7 +95,7 @@ export function placedFindings(
 
   return [
     ...document.keptPlans.map((plan): PlacedFinding => ({
-      id: shortHash([plan.from, plan.file]),
+      id: shortHash(JSON.stringify([plan.from, plan.file])),
       rule: plan.from,
       severity: "failure",
       isKnown: false,
@@ -141,9 +141,5 @@ export function placeNamedIn(text: string, pathOf: Checkout["pathOf"]): FindingL
 }
 
 function warningId({ policy, name, summary }: ListedWarning): string {
-  return shortHash([policy, name, namelessText(summary)]);
-}
-
-function shortHash(parts: readonly string[]): string {
-  return createHash("sha256").update(JSON.stringify(parts)).digest("hex").slice(0, 8);
+  return shortHash(JSON.stringify([policy, name, namelessText(summary)]));
 }

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import type { Call, CallProtocol } from "../../../engine/contract/call.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
@@ -9,6 +8,7 @@ import { eventText } from "../run/event-text.ts";
 import type { Writer } from "../run/trace-lines.ts";
 import { hasFailed, isRemote, outcomeText } from "../calls/call-outcome.ts";
 import { jsonDocument } from "./json-document.ts";
+import { shortHash } from "../../../engine/files/short-hash.ts";
 
 /**
  * Exports a run as an OTLP trace request in JSON (OpenTelemetry protocol 1.x), with hexadecimal ids, times as strings of
@@ -46,8 +46,8 @@ export function otlpLines(replay: Replay, { code }: Writer): Iterable<string> {
 
 function* spansOf({ outcome, events, calls, traceHash }: Replay): Generator<Span> {
   const { history, endUs } = outcome.record;
-  const traceOf = (activity: string) => idOf(`${traceHash} ${activity}`, 32);
-  const spanOf = (name: string) => idOf(`${traceHash} span ${name}`, 16);
+  const traceOf = (activity: string) => shortHash(`${traceHash} ${activity}`, 32);
+  const spanOf = (name: string) => shortHash(`${traceHash} span ${name}`, 16);
   const roots = new Set(history.map(({ id }) => id));
   for (const operation of history)
     yield operationSpan(operation, traceOf(operation.id), spanOf(operation.id), endUs);
@@ -165,10 +165,6 @@ function attributes(values: Attributes): object[] {
       key,
       value: typeof value === "number" ? { intValue: String(value) } : { stringValue: value },
     }));
-}
-
-function idOf(text: string, length: number): string {
-  return createHash("sha256").update(text).digest("hex").slice(0, length);
 }
 
 type Attributes = Readonly<Record<string, string | number | null | undefined>>;

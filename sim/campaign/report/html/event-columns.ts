@@ -4,6 +4,7 @@ import { eventKeys } from "../../../engine/trace/event-keys.ts";
 import { eventText } from "../run/event-text.ts";
 import type { EventColumns } from "../page/payload.ts";
 import { ownerOf } from "../../../engine/trace/causality.ts";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 /** Converts a trace's events to columns. Each distinct message, name and payload is stored only once. */
 export function eventColumns(events: readonly TraceEvent[], machines: readonly string[]): EventColumns {
@@ -88,9 +89,5 @@ function createJsonTable(): Table<unknown> {
 }
 
 function jsonText(item: unknown): string {
-  try {
-    return JSON.stringify(item) ?? "null";
-  } catch {
-    return '"cannot be written as JSON"';
-  }
+  return tryOr(() => JSON.stringify(item) ?? "null", '"cannot be written as JSON"');
 }

@@ -1,8 +1,8 @@
 /** Decides whether reports belong to the same campaign and, if not, describes the difference. */
-import { createHash } from "node:crypto";
 import { subjectName } from "../../../engine/contract/subject.ts";
 import { type Scenario, SCENARIO_SETS } from "../../../engine/plan/scenario/scenario.ts";
 import type { Job, SeedRange } from "../../../engine/registry/job.ts";
+import { shortHash } from "../../../engine/files/short-hash.ts";
 
 /** A scenario and policy, with a digest of the scenario's whole content. */
 export interface JobIdentity {
@@ -20,11 +20,11 @@ interface CampaignIdentity {
 export function identify(jobs: readonly Job[], seeds: SeedRange | null, isStrict: boolean): CampaignIdentity {
   const plain = jobs.map(({ scenario, policy }) => ({ scenario: contentOf(scenario), policy }));
   return {
-    identity: digestOf({ jobs: plain, seeds, isStrict }, 32),
+    identity: shortHash(JSON.stringify({ jobs: plain, seeds, isStrict }), 32),
     jobs: plain.map(({ scenario, policy }) => ({
       scenario: scenario.name,
       policy,
-      digest: digestOf(scenario, 8),
+      digest: shortHash(JSON.stringify(scenario), 8),
     })),
   };
 }
@@ -36,10 +36,6 @@ export function identify(jobs: readonly Job[], seeds: SeedRange | null, isStrict
 function contentOf({ isShipped, ...scenario }: Scenario): Scenario {
   if (isShipped !== true) return scenario;
   return { ...scenario, tags: scenario.tags.filter((tag) => !Object.hasOwn(SCENARIO_SETS, tag)) };
-}
-
-function digestOf(value: unknown, length: number): string {
-  return createHash("sha256").update(JSON.stringify(value)).digest("hex").slice(0, length);
 }
 
 interface Campaign {

@@ -4,8 +4,7 @@ import { findingsOf } from "../../../engine/plan/load/load-issues.ts";
 import { type Problem, problemsOf, renderProblem } from "../../../engine/plan/load/load-problem.ts";
 import { type FileKind, readText } from "../../../engine/plan/load/load-text.ts";
 import { emptyTally } from "../tally.ts";
-import type { CampaignDocument, KeptPlan } from "./document.ts";
-import { DOCUMENT_KIND, DOCUMENT_VERSION } from "./document.ts";
+import { type CampaignDocument, DOCUMENT_KIND, DOCUMENT_VERSION, type KeptPlan } from "./document.ts";
 import { documentSchema } from "./document-schema.ts";
 import { reviveNever } from "./document-text.ts";
 

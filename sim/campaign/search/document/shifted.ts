@@ -1,6 +1,7 @@
 import { typicalAmount } from "../amounts.ts";
 import type { CampaignDocument, DocumentRow } from "./document.ts";
 import { pairRows, type RowPair } from "./paired-rows.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 /** A per-run quantity that differs significantly from an earlier report. */
 export interface Shift {
@@ -42,8 +43,7 @@ function shiftsUnder(subject: string, pairs: readonly RowPair[], haveSameSeeds: 
     if (now.tally.amounts.length === 0 || before.tally.amounts.length === 0) continue;
     const [present, former] = [amountsOf(now), amountsOf(before)];
     for (const name of new Set([...present.keys(), ...former.keys()])) {
-      const entry = all.get(name) ?? { differences: [], isPresent: false };
-      all.set(name, entry);
+      const entry = memoized(all, name, () => ({ differences: [], isPresent: false }));
       entry.isPresent ||= present.has(name);
       entry.differences.push(
         differenceOf(now.scenario, present.get(name) ?? NONE(now), former.get(name) ?? NONE(before)),

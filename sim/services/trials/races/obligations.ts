@@ -4,7 +4,7 @@
  * that write the row. A pair counts only if both requests change the row.
  */
 import type { PlanOperation } from "../../../engine/contract/plan.ts";
-import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
+import { groupBy, reachableFrom, sumOf } from "../../../engine/kernel/collections.ts";
 import type { LiveCall } from "../../calls/live-call.ts";
 import { LOG_IN, type RequestChoice } from "../../workloads/request-source.ts";
 import type { ListedPair } from "../listed-pair.ts";
@@ -70,12 +70,10 @@ export const racersOf = ({ candidates }: ListedPair): [Candidate, Candidate] =>
 
 /** Returns the requests plus all `steps` that they reference, directly or indirectly. */
 function withLinked(requests: readonly PlanOperation[], steps: readonly PlanOperation[]): PlanOperation[] {
-  const all = new Set(requests);
-  for (const request of all) {
+  return reachableFrom(requests, (request) => {
     const ids = referencesOf(request);
-    for (const each of steps) if (ids.includes(each.id)) all.add(each);
-  }
-  return [...all];
+    return steps.filter(({ id }) => ids.includes(id));
+  });
 }
 
 type IsRival = (a: Candidate, b: Candidate) => boolean;
