@@ -4,6 +4,7 @@ import type { Page } from "../campaign/report/text/page.ts";
 import { SCREEN } from "../campaign/report/text/screen.ts";
 import { createStyle } from "../campaign/report/text/style.ts";
 import { visible } from "../campaign/report/text/visible.ts";
+import { wrap } from "../campaign/report/text/wrap.ts";
 import { FullDiskError, watchForFullDisk } from "../engine/files/full-disk.ts";
 import { guardStream } from "../engine/files/output.ts";
 import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
@@ -101,7 +102,11 @@ export function toAction<Args extends readonly unknown[]>(
       this.process.exitCode = await unlessDiskWasFull(() => command(this, ...args));
     } catch (error) {
       if (error instanceof UsageError) {
-        printLines(stderr, [...takeHeldNotes().map(visible), ...error.lines]);
+        // Keep a command or a FILE:LINE message on one line, so that it can be copied or parsed.
+        const isKept =
+          error.lines.length > 1 || Boolean(env["COLUMNS"]) || /npx |^\S+:\d/.test(error.message);
+        const lines = isKept ? error.lines : wrap(error.message, SCREEN.width);
+        printLines(stderr, [...takeHeldNotes().map(visible), ...lines]);
         this.process.exitCode = EXIT.usage;
       } else if (error instanceof WorkerStartError || error instanceof FullDiskError) {
         printLines(stderr, [visible(`cache-sim: ${error.message}`)]);

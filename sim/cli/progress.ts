@@ -4,12 +4,6 @@ import { adviceFor, type SlowRun } from "../campaign/search/watchdog.ts";
 import { count, counted, rate, span } from "../campaign/report/text/units.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 
-function leftText({ seedsDone, seedsPartlyDone = 0, seedsTotal, elapsedMs }: CampaignProgress): string {
-  const done = Math.min(seedsTotal, seedsDone + seedsPartlyDone);
-  const leftMs = ((seedsTotal - done) * elapsedMs) / done;
-  return Number.isFinite(leftMs) ? `, ${span(leftMs)} left` : "";
-}
-
 const BAR_WIDTH = 20;
 /** If runs take longer than this, the run count changes too slowly to show progress, so a bar is added. */
 const LONG_RUN_MS = 3000;
@@ -26,19 +20,18 @@ export function progressBar({
   return `[${"#".repeat(Math.floor(share * BAR_WIDTH)).padEnd(BAR_WIDTH, "-")}] ${Math.floor(share * 100)}% `;
 }
 
-/** @param budgetLeftMs the remaining time, for a campaign that runs until its time budget ends */
-export function progressText(progress: CampaignProgress, budgetLeftMs?: number): string {
-  const { seedsDone, seedsTotal, violatingSeeds, elapsedMs, job } = progress;
+/** @param isEndless whether the campaign runs until its time budget ends, rather than for a number of seeds */
+export function progressText(progress: CampaignProgress, budgetLeftMs = Infinity, isEndless = false): string {
+  const { seedsDone, seedsPartlyDone = 0, seedsTotal, violatingSeeds, elapsedMs, job } = progress;
   const perSecond = seedsDone / (elapsedMs / 1000);
-  const left = budgetLeftMs === undefined ? leftText(progress) : `, ${span(Math.max(0, budgetLeftMs))} left`;
-  const done =
-    budgetLeftMs === undefined
-      ? `${progressBar(progress)}${count(seedsDone)} of ${count(seedsTotal)}`
-      : count(seedsDone);
-  return (
-    `${done} runs, ${rate(perSecond)}/s${left}, ` +
-    `${count(violatingSeeds)} with violations; now ${visible(`${job.scenario.name} under ${subjectName(job.policy)}`)}`
-  );
+  const speed = perSecond >= 1 ? `, ${rate(perSecond)}/s` : "";
+  const share = (seedsDone + seedsPartlyDone) / seedsTotal;
+  const neededMs = isEndless || share === 0 ? Infinity : elapsedMs / share - elapsedMs;
+  const leftMs = Math.max(0, Math.min(budgetLeftMs, neededMs));
+  const left = Number.isFinite(leftMs) ? `, ${span(leftMs)} left` : "";
+  const [bar, total] = isEndless ? ["", ""] : [progressBar(progress), ` of ${count(seedsTotal)}`];
+  const now = visible(`${job.scenario.name} under ${subjectName(job.policy)}`);
+  return `${bar}${count(seedsDone)}${total} runs${speed}${left}, ${count(violatingSeeds)} with violations; now ${now}`;
 }
 
 /** The warning for a run that is so slow that it will hit the run limit before it finishes. */

@@ -17,7 +17,9 @@ export class UsageError extends Error {
 
 /** The error for an unknown name, with a suggestion. @param place the flag or field that gave the name */
 export function unknownName(place: string, what: string, name: string, known: readonly string[]): UsageError {
-  return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${didYouMean(name, known)}`);
+  const hint =
+    /^--\S+$/.test(place) && name.includes(",") ? `; each ${place} takes one name` : didYouMean(name, known);
+  return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${hint}`);
 }
 
 /** Runs synchronous or asynchronous work, and converts errors of the given class to UsageErrors, prefixed with `before`. */

@@ -50,7 +50,7 @@ describe("a replay", () => {
     const args = ["replay", "partition-heal", "--policy", "abd", "--seed", "2", "--trace", "out/t.jsonl.gz"];
     const { code, stdout } = await cli(args, { cwd });
     expect(code).toBe(0);
-    expect(stdout).toMatch(/^no violation$/m);
+    expect(stdout).toMatch(/^Verdict: no violation was found in this run\.$/m);
     const text = gunzipSync(readFileSync(join(cwd, "out", "t.jsonl.gz"))).toString("utf8");
     const [header = "", ...events] = linesOf(text);
     expect(JSON.parse(header)).toMatchObject({

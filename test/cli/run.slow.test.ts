@@ -12,13 +12,16 @@ describe("a campaign", () => {
     expect(code).toBe(0);
     const lines = linesOf(stdout);
     // Of all the regressions, only one comes from this scenario.
-    expect(lines.slice(0, 2)).toEqual(["seeds 1..4", "1 regression replayed: all as expected"]);
+    expect(lines.slice(0, 2)).toEqual([
+      "seeds 1..4",
+      "1 regression test (bundled or your own) replayed: all as expected",
+    ]);
     const tableAt = lines.findIndex((line) => line.startsWith("scenario "));
     const [header = "", naive = "", ...rest] = lines.slice(tableAt);
     expect(lines.at(-1)).toMatch(/^ {2}npx cache-sim replay /);
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
     expect(header).toMatch(/scenario +policy +seeds +operations +verdict +violations/);
-    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +no guarantee was violated/);
+    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +not promised by the policy/);
     const clean = rest.flatMap((line) => /^partition-heal +(\S+) .* clean$/.exec(line)?.[1] ?? []);
     expect(clean).toEqual(["abd", "paxos", "multi-paxos"]);
     expect(stdout).toMatch(/^Evidence: [\d,]+ checks of \d+ guarantees; [\d,]+ reads returned a value/m);

@@ -81,6 +81,7 @@ describe("progress", () => {
   });
 
   test("of a campaign shows its run rate and the time left", () => {
+    expect(progressText(at(1_000_000), 28_000)).toMatch(/^500 of 2,800 runs, 28\.0 s left, /);
     expect(progressText(at(10_000))).toBe(
       "500 of 2,800 runs, 50/s, 46.0 s left, 12 with violations; now partition-heal under naive",
     );

@@ -82,6 +82,8 @@ export interface ExplainOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called with the violation and the steps that led to it, before the first rerun. */
   readonly onSteps?: ((steps: FailureSteps) => void) | undefined;
+  /** Whether to stop after `onSteps`, which leaves `noReturn` and `parts` empty. Default: false. */
+  readonly skipsReruns?: boolean | undefined;
   /** Called before each run with the number of runs so far. */
   readonly onProgress?: ((runsDone: number) => void) | undefined;
 }
@@ -120,7 +122,9 @@ export async function explain(
   if (options.onSteps !== undefined) {
     // No experiment has shown yet which parts the failure needs. A small plan has usually been shrunk, and needs all of them.
     const needed = partCount(plan) <= SMALL_PARTS_MAX ? plan : { operations: [], faults: [] };
-    options.onSteps(await stepsOf(traced, needed, null));
+    const steps = await stepsOf(traced, needed, null);
+    options.onSteps(steps);
+    if (options.skipsReruns === true) return { ...steps, noReturn: { odds: [], jump: null }, parts: [] };
   }
 
   const eventsMax = outcome === null ? undefined : outcome.statistics.eventCount * EVENTS_FACTOR + EVENTS_MIN;

@@ -52,7 +52,7 @@ export const TRIAL_SCENARIOS = {
   [PARTIAL_FAILURES]: {
     story: "A request meets a fault at one of its calls, and must have all of its effect or none.",
     subject: "partial failures",
-    finding: "Mishandled fault",
+    finding: "Partial failure",
     seed: "a place for faults",
     method: "with and without each fault",
     checks: [ALL_OR_NONE, NO_DUPLICATE_EFFECTS],

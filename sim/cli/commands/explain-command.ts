@@ -42,11 +42,13 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     steps.callStory === undefined
       ? steps
       : { ...steps, plan: { ...plan, operations: knownSecrets.hideIn(plan.operations) } };
+  let why: string | null = null;
+  const isBrief = !flags.json && !flags.full;
   let printed: FailureSteps | undefined;
   let printedCount = 0;
   function printSteps(steps: FailureSteps): void {
     printed = withoutSecrets(steps);
-    const why = steps.kind === undefined ? reasonOf(registry, plan, false)(steps.violation) : null;
+    why = steps.kind === undefined ? reasonOf(registry, plan, false)(steps.violation) : null;
     const lines = renderSteps(printed, why, describe, page, reporter);
     printedCount = lines.length;
     printLines(stdout, lines);
@@ -60,6 +62,8 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
         registry,
         isMeant: ({ invariant }) => meant === undefined || invariant === meant,
         runs: flags.runs,
+        // The default output of a race or a partial failure shows nothing that depends on reruns.
+        skipsReruns: isBrief && flags.html === undefined && plan.trials !== undefined,
         signal: work.signal,
         onSteps: flags.json ? undefined : printSteps,
         onProgress: (runsDone) => work.show(explainProgressText(runsDone)),
@@ -103,7 +107,8 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
           "After you have changed the code, check your fix:",
           commandLine(["npx", "cache-sim", "verify", word]),
         ];
-  if (!flags.json && !flags.full) printLines(stdout, ["", ...nextLines(text, command, page)]);
+  const verdict = `${why === null ? "FAILED: an unexpected failure" : "Verdict: an expected violation"} (${visible(shown.violation.invariant)}).`;
+  if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };
   const problems = await writeExplainedPage(flags.html, explanation, options);

@@ -110,8 +110,7 @@ export async function printedCampaign(
             executor,
             keepsWorkers: true,
             signal: work.signal,
-            onProgress: (now) =>
-              work.show(progressText(now, flags.fillsBudget === true ? budget.leftMs() : undefined)),
+            onProgress: (now) => work.show(progressText(now, budget.leftMs(), flags.fillsBudget)),
             onSlowRun: (slow) => announce([slowRunText(slow)]),
             onCheckpoint: (soFar) => keep({ report: sinceStart(soFar), wrong, corpus: failing }),
           });

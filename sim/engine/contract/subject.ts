@@ -33,6 +33,6 @@ export function runName({
   seed,
 }: Pick<Plan, "scenario" | "system" | "policy" | "seed">): string {
   const variant = policy === system ? "" : `, variant ${subjectName(policy)}`;
-  const subject = isSubjectFile(system) ? `${system}${variant}` : `policy ${policy}`;
+  const subject = isSubjectFile(system) ? `system ${system}${variant}` : `policy ${policy}`;
   return `${scenario}, ${subject}, seed ${seed}`;
 }

@@ -49,19 +49,21 @@ export function assumptionsOf(input: StudyInput, conditions: readonly StudyCondi
     Object.entries(axis ?? {}).flatMap(([name, part]) => quoted(`${label} "${name}"`, textOf(part, name)));
   const rest = (prefix: string) => (part: unknown) => fieldsText(part, prefix, UNQUOTED);
   const howOften = (name: string): string =>
-    Object.hasOwn(frequencies, name) ? `, ${Number(frequencies[name]?.toPrecision(3))} times a year` : "";
+    Object.hasOwn(frequencies, name)
+      ? `; expected ${Number(frequencies[name]?.toPrecision(3))} times a year`
+      : "";
   return [
     ...named("Setting", settings, (part) => fieldsText(part) || "no change"),
     ...Object.keys(SECTIONS).flatMap((section) => variants(section, conditions)),
-    ...named("Faults", faults, (part, name) => fieldsText(part) + howOften(name)),
-    ...quoted("Faults", faults === undefined ? fieldsText(scenario["faults"]) : ""),
+    ...named("Faults", faults, (part, name) => faultsText(part) + howOften(name)),
+    ...quoted("Faults", faults === undefined ? faultsText(scenario["faults"]) : ""),
     ...quoted(
       "Failures of each node",
       input.nodeFailures === undefined
         ? ""
         : `${Number(input.nodeFailures.rate.toPrecision(3))} a year, for ${Number((input.nodeFailures.repair / 3_600_000).toPrecision(3))} h each time`,
     ),
-    ...quoted("Also set", rest("")({ ...scenario, faults: [] })),
+    ...quoted("Also set", rest("")({ ...scenario, faults: [] }).replace(/\bcpu none\b/, "no CPU costs")),
     ...named("Also set in", clusters, rest("cluster.")),
     ...named("Also set in", networks, rest("network.")),
     ...named("Also set in", workloads, rest("workload.")),
@@ -118,6 +120,14 @@ function workloadText(scenario: Scenario): string {
       : "a recorded trace";
   return `${counted(clients, "client")}${places.length === 0 ? "" : ` (${places.join(", ")})`}, ${requests}, deadline ${deadlineMs} ms`;
 }
+
+/** Describes faults, as in "crash (once per run, lasts 2s to 6s)". */
+const faultsText = (part: unknown): string =>
+  fieldsText(part)
+    .replaceAll("shape isolate-one", "cuts off one node")
+    .replaceAll(/\bcount ([\d.]+)/g, (_, times) => `${times === "1" ? "once" : `${times} times`} per run`)
+    .replaceAll(/\bbetween ([^,)]+)/g, "$1 into the run")
+    .replaceAll("..", " to ");
 
 /** Quotes a part of the study's file on one line, without its secrets, as in "crash (count 1, lasts 2s..6s)". */
 function fieldsText(part: unknown, prefix = "", omitted?: RegExp): string {

@@ -237,10 +237,10 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
     title: `Not raced, ${UNSURVEYED}: `,
     names: [...new Set(skipped.flatMap(({ request, why }) => (why === UNSURVEYED ? request : [])))],
   }),
-  ({ faults }) =>
+  ({ faults }, isBrief) =>
     faults === undefined
       ? null
-      : `Partial failures: tried ${count(faults.orders)} of ${count(faults.ordersInAll)} faults, at ${count(faults.pairs)} of ${count(faults.pairsInAll)} places`,
+      : `Partial failures: tried ${count(faults.orders)} of ${count(faults.ordersInAll)} faults, at ${count(faults.pairs)} of ${count(faults.pairsInAll)} ${isBrief ? "calls that the service makes" : "places"}`,
   ({ scaleOut }) =>
     scaleOut === undefined
       ? null
@@ -249,12 +249,13 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
 
 const PARTS: readonly Part<ListedTested & ReturnType<typeof neverWorkedIn>>[] = [
   ...HEADLINE_PARTS,
-  ({ operationCount, workedCount, writeCount, workedWriteCount, rejected }) => {
+  ({ operationCount, workedCount, writeCount, workedWriteCount, rejected }, isBrief) => {
     // A request that never worked is not always among the operations that clients choose from.
     const total = Math.max(operationCount, workedCount + rejected.length);
     const writes =
       writeCount === 0 ? "no write was seen" : `writes: ${count(workedWriteCount)} of ${count(writeCount)}`;
-    return `Operations that worked: ${count(workedCount)} of ${count(total)}; ${writes}`;
+    const isAll = isBrief && workedCount === total && writeCount > 0 && workedWriteCount === writeCount;
+    return `Operations that worked: ${count(workedCount)} of ${count(total)}${isAll ? ", including every write" : `; ${writes}`}`;
   },
   ({ rejected }) => shortNames("Never worked: ", rejected),
   ({ withoutEffect }) => shortNames("Accepted by the service, but no effect was seen: ", withoutEffect),

@@ -142,7 +142,9 @@ describe("the findings of a campaign", () => {
     const lines = renderFindings(findings, command, page(60));
     expect(lines.filter((line) => line.startsWith("  replay partition-heal"))).toHaveLength(3);
     expect(lines.find((line) => line.startsWith("  replay"))).toBe("  replay partition-heal abd 17");
-    expect(lines.join("\n")).toMatch(/1 UNEXPECTED problem\n[^]*2 expected violations[^]*180 of 200\sseeds/);
+    expect(lines.join("\n")).toMatch(
+      /1 UNEXPECTED problem\n[^]*2 kinds of expected violation[^]*180 of 200\sseeds/,
+    );
     expect(lines.join(" ").match(/\bword\b/g)).toHaveLength(40);
     for (const line of lines) expect(line.length).toBeLessThanOrEqual(72);
   });

@@ -55,7 +55,7 @@ test("a further failure takes a few lines, and does not repeat the advice of the
     "",
     "2 UNEXPECTED problems",
     "",
-    "Mishandled fault at shop.js:1 (check all-or-none, rule rest-never-comes)",
+    "Partial failure at shop.js:1 (check all-or-none, rule rest-never-comes)",
     "  POST /orders is half done.",
     "  The calls that led to it, in order:",
     `    fails  shop.js:9  insert into orders values ('${"x".repeat(32)}… → 57014 canceled`,
@@ -64,7 +64,7 @@ test("a further failure takes a few lines, and does not repeat the advice of the
     "  To accept it as intended, add to your .sim.ts file: rest-never-comes after a failed call: orders.",
     "  replay 1",
     "",
-    "Mishandled fault at shop.js:4 (check all-or-none, rule rest-never-comes)",
+    "Partial failure at shop.js:4 (check all-or-none, rule rest-never-comes)",
     "  POST /users is half done.",
     "  Missing: a new row.",
     "  replay 4",
@@ -80,7 +80,7 @@ test("a bug is printed when it is first found, and the report adds only its othe
   expect(report([orders, killed, imports], printed)).toEqual([
     "",
     "The bug at shop.js:1 also affects POST /imports.",
-    "The bug at shop.js:1 also occurs after a kill, so it counts as 2 problems.",
+    "The bug at shop.js:1 also occurs if the service is killed, so the verdict counts it as 2 problems.",
   ]);
 });
 
@@ -115,4 +115,18 @@ test("--full prints each failure with all of its steps and advice", () => {
   const lines = report([orders, killed, users], [], plainPage);
   for (const line of [`    ${LONG_STEP}`, "  Usual repairs: one transaction.", "  Rule: rest-never-comes."])
     expect(lines.filter((each) => each === line)).toHaveLength(3);
+});
+
+test.each([
+  [
+    'n5 left 3 operations without an answer; the first was delete c5#10 on n5 (5849.812 to 6899.812 ms) of "k1", due by 6849.812 ms',
+    'the first was delete "k1" by client c5, sent at 5849.812 ms, due by 6849.812 ms',
+  ],
+  [
+    "In the journal of n3, life 1, 2 operations started but never ended; the first is n3@18096#12, with cache.set.started at 7346.751 ms",
+    "n3, 2 operations started but never ended; the first was logged as cache.set.started at 7346.751 ms",
+  ],
+])("the default output omits the internal ids in: %s", (summary, expected) => {
+  const groups = groupFindings([{ ...orders, summary, violation: null }]);
+  expect(renderFailures(groups, commandOf, { ...brief, width: 200 }).join("\n")).toContain(expected);
 });

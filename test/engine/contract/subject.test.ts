@@ -28,6 +28,8 @@ test('a report column is headed "policy", "variant" or "file", depending on what
 test("a run's name includes the scenario, the policy or system file and variant, and the seed", () => {
   const run = { scenario: "calm", seed: 3 };
   expect(runName({ ...run, system: "cache", policy: "abd" })).toBe("calm, policy abd, seed 3");
-  expect(runName({ ...run, system: "./a.ts", policy: "./a.ts" })).toBe("calm, ./a.ts, seed 3");
-  expect(runName({ ...run, system: "./a.ts", policy: "./a.ts#x" })).toBe("calm, ./a.ts, variant x, seed 3");
+  expect(runName({ ...run, system: "./a.ts", policy: "./a.ts" })).toBe("calm, system ./a.ts, seed 3");
+  expect(runName({ ...run, system: "./a.ts", policy: "./a.ts#x" })).toBe(
+    "calm, system ./a.ts, variant x, seed 3",
+  );
 });

@@ -65,7 +65,7 @@ describe("the summary of a policy comparison", () => {
     expect(lines[0]).toBe(
       "Undecided: abd and quorum may meet all bounds, but 2 seeds are too few to show it.",
     );
-    expect(lines).toContainEqual(expect.stringMatching(/^abd +met: 0% +undecided +3$/));
+    expect(lines).toContainEqual(expect.stringMatching(/^abd +none seen +undecided +3$/));
     expect(lines).toContainEqual(expect.stringMatching(/^naive +missed: 30% +undecided +5$/));
     // 200 successes leave a rate of 0.025^(1/200) = 98.2% possible.
     expect(flat(lines)).toContain(
@@ -122,7 +122,7 @@ describe("the summary of a policy comparison", () => {
       for (const fact of [
         "a to b 61 ms",
         "4 clients (3 in a, 1 in b), 23 requests a second",
-        "crash (count 1, lasts 2s)",
+        "crash (once per run, lasts 2s)",
         "timing.retryMs 347ms",
       ])
         expect(text).toContain(fact);

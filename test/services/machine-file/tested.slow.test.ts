@@ -127,7 +127,9 @@ test("a service with no successful write fails as untested, and each report form
   for (const text of [ran.stdout, merged.stdout]
     .map((each) => linesOf(each).slice(-14).join("\n"))
     .concat(formats.slice(1).map(read))) {
-    expect(text).toContain("Operations that worked: 2 of 2; writes: 1 of 1 (swallowed, sound)");
+    expect(text).toMatch(
+      /Operations that worked: 2 of 2(; writes: 1 of 1|, including every write) \(swallowed, sound\)/,
+    );
     expect(text).toContain("Not looked for, unless your invariants do: lost writes");
   }
   expect(verdictOf(ran.stdout)).toMatch(/^FAILED: 5 unexpected problems;/);

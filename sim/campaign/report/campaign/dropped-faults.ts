@@ -9,7 +9,7 @@ export function dropReasonText(reason: string): string {
     reason === "budget.clockSkew"
       ? "put the clocks too far apart"
       : "erased the data of too many machines at once";
-  return `that would have ${effect}. To allow them, set "budget: { enforced: false }"`;
+  return `that would have ${effect}. To allow them, set "budget: { enforced: false }" in the scenario`;
 }
 
 /** One sentence for each reason why the campaign's plans left out faults that their scenarios requested. */

@@ -10,6 +10,8 @@ import { routeNames } from "../../search/failure-extent.ts";
 import { trialCauseOf } from "../../search/finding-causes.ts";
 import { isCoveredBy } from "../../trials/trial-cause.ts";
 import { searchTitle, storyLines } from "../calls/finding-text.ts";
+import { counterexampleLines } from "../run/certificate.ts";
+import { staleReadIn } from "../run/operation-story.ts";
 import { renderDivergence } from "../run/divergence.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted } from "../text/units.ts";
@@ -93,23 +95,17 @@ const AFTER_FAULT = /(?<=^\S+) after [^:]+/;
 function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page): string[] {
   const findings = same.flatMap((group) => group.findings);
   const faultOf = (each: Finding): string[] => AFTER_FAULT.exec(trialCauseOf(each) ?? "")?.slice(0, 1) ?? [];
+  const checks = findings.map(({ name }) => name);
+  const tally = `, so the verdict counts it as ${same.length} problems`;
   function also(verb: string, all: readonly string[], own: string | undefined, end = ""): string[] {
     const others = [...new Set(all)].filter((each) => each !== own).map((each) => each.trim());
-    return others.length === 0 ? [] : [`also ${verb} ${shortList(others)}${end}.`];
+    const list = shortList(others).replace("after a kill", "if the service is killed");
+    return others.length === 0 ? [] : [`also ${verb} ${list}${end}.`];
   }
   return [
     ...also("affects", routeNames(findings), finding.violation?.route),
-    ...also(
-      "occurs",
-      findings.flatMap(faultOf),
-      faultOf(finding)[0],
-      `, so it counts as ${same.length} problems`,
-    ),
-    ...also(
-      "violates",
-      findings.map(({ name }) => name),
-      finding.name,
-    ),
+    ...also("occurs", findings.flatMap(faultOf), faultOf(finding)[0], tally),
+    ...also("violates", checks, finding.name),
     ...same.flatMap(groupComparisons).map((text) => `in ${text}`),
   ].flatMap((text) => wrap(visible(`The ${bugName(finding)} ${text}`), page.width));
 }
@@ -135,11 +131,13 @@ function failureLines(
   const title = isBrief && story !== null ? searchTitle(name, story) : null;
   const variant = policy === system ? "" : visible(`, variant ${subjectName(policy)}`);
   const notes = earlier.flatMap((each) => storyOf(each)?.notes ?? []);
+  const summary = isBrief ? withoutIds(finding.summary) : finding.summary;
+  const isStaleRead = isBrief && story === null && violation !== null && staleReadIn(violation) !== null;
   const size = earlier.length === 0 && !isExplained ? "first" : "further";
   return [
     "",
     ...wrap(title === null ? visible(groupHeading(group)) : title + variant, page.width).map(style.bad),
-    ...paragraph(finding.summary, page),
+    ...(isStaleRead ? counterexampleLines(violation, page) : paragraph(summary, page)),
     ...(diagnosis === undefined || isExplained ? [] : shrunkLines(diagnosis, page)),
     ...(story === null ? [] : storyLines(name, story, page, size, notes)),
     ...(title === null ? othersLines(group, page) : []),
@@ -147,6 +145,13 @@ function failureLines(
     INDENT + style.command(replayCommand(finding)),
     ...otherCounterexampleLines(group, replayCommand, page),
   ];
+}
+
+/** Rewords the internal ids in a summary. The stored summary keeps them, because fingerprints depend on its text. */
+function withoutIds(summary: string): string {
+  return summary
+    .replace(/, life \d+,(.*; the first) is \S+, with (\S+) at/, ",$1 was logged as $2 at")
+    .replace(/ (\w+)#\d+ on \S+ \(([\d.]+)[^)]*\) of (".*"), due/, " $3 by client $1, sent at $2 ms, due");
 }
 
 /**

@@ -29,7 +29,7 @@ export function expectedSection(
   const { style, width, isBrief } = page;
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
   if (expected.length === 0) return section([]);
-  const title = `${counted(expected.length, "expected violation")}: the policy does not guarantee these invariants`;
+  const title = `${counted(expected.length, "kind")} of expected violation: the policy does not promise these invariants`;
   const items = expected.map((group) => {
     const heading = wrap(visible(groupHeading(group)), width - INDENT.length).map(style.notable);
     if (isBrief === true) return indented(heading, INDENT);
@@ -116,7 +116,8 @@ export function campaignSummary(
       ? "NOTHING TESTED"
       : `OK: no unexpected violation${old}${hiddenKindsText(rows)}`;
   const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
-  const verdict = `${why === null ? "" : `PARTIAL, ${why}; `}${failed.length > 0 ? notPassed + old : passed};`;
+  const [before, after] = why === null ? ["", ""] : [`PARTIAL, ${why}; `, `. The search was PARTIAL: ${why}`];
+  const verdict = `${failed.length > 0 ? notPassed + old + after : before + passed};`;
   const colour = failed.length > 0 ? style.bad : isEmpty || why !== null ? style.notable : style.good;
   const lines =
     page.isBrief === true

@@ -71,7 +71,7 @@ export function groupComparisons({ finding, findings }: FindingGroup): string[] 
   return [...new Set(compared.map(({ scenario, comparison }) => `${scenario}: ${comparison}`))];
 }
 
-/** Lists the group's other violated invariants with their seed counts, as in "also violated: regular in 45 runs". Null if there are none. */
+/** Lists the group's other violated invariants with their run counts, as in "regular (45 runs)". Null if there are none. */
 export function groupOthers({ finding, findings }: FindingGroup): string | null {
   const seeds = new Map<string, number>();
   for (const { name, seedCount } of findings) {
@@ -80,8 +80,8 @@ export function groupOthers({ finding, findings }: FindingGroup): string | null 
   if (seeds.size === 0) return null;
   const others = [...seeds]
     .sort(([, a], [, b]) => b - a)
-    .map(([name, number]) => `${name} in ${counted(number, "run")}`);
-  return `also violated: ${others.join(", ")}`;
+    .map(([name, number]) => `${name} (${counted(number, "run")})`);
+  return `Related checks that were also violated: ${others.join(", ")}`;
 }
 
 /** Returns "12 of 200 seeds" and "first" for findings with the same scenario, policy and name. The first argument is the example. */

@@ -176,8 +176,8 @@ function findingLines(findings: readonly Finding[], width: number, { style, isBr
     ({ name, seedCount, isExpected }) =>
       `${visible(name)} ${isExpected ? "in" : "failed in"} ${counted(seedCount, "seed")}`,
   );
-  if (named.length === 0 && all.length > 0) items.push("no guarantee was violated");
-  if (isBrief === true && items.length > 2) items.splice(1, Infinity, `and ${items.length - 1} more`);
+  if (named.length === 0 && all.length > 0) items.push("not promised by the policy");
+  if (isBrief === true && items.length > 2) items.splice(1, Infinity, `and ${items.length - 1} more checks`);
   return wrapList(items, width)
     .flatMap((line) => wrap(line, width))
     .map((line) => line.replaceAll(/\bfailed\b/g, style.bad));

@@ -73,12 +73,9 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
   const isOneSubject = rows.every(({ policy }) => policy === rows[0]?.policy);
   // The failures of services are long, and the closing summary says what was tested.
   const hasFigures = !(isBrief && unexpected.length > 0 && isOfServices(rows) && isOneSubject);
-  const failures = [
-    ...renderFailures(unexpected, commandOf, page, printed?.findings),
-    ...(saved !== undefined && !(isBrief && isOfServices(rows))
-      ? ["", `To check your fix: ${style.command(verifyCommand(saved))}`]
-      : []),
-  ];
+  const failures = renderFailures(unexpected, commandOf, page, printed?.findings);
+  if (saved !== undefined && !isBrief)
+    failures.push("", `To check your fix: ${style.command(verifyCommand(saved))}`);
   const example = isBrief && unexpected.length === 0 ? clearestOf(findings) : undefined;
   const lines = (text: string): string[] => wrap(visible(text), page.width);
   const cases = caseTexts(rows, !isBrief);

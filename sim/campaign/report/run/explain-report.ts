@@ -19,8 +19,8 @@ import { textDiagram, type TextDiagram } from "./text-diagram.ts";
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 /** The two halves of an explanation are printed separately, so each has its own part of the screen. */
-const STEP_LINES_MAX = 29;
-const CLOSING_LINES = 3;
+const STEP_LINES_MAX = 28;
+const CLOSING_LINES = 4;
 
 /** Renders the first half of an explanation: the violation, and the steps that led to it. @param describe formats the tested system's own events */
 export function renderSteps(
@@ -32,7 +32,7 @@ export function renderSteps(
 ): string[] {
   const { violation, callStory } = steps;
   const isFull = page.isBrief !== true;
-  const title = `What led to it, times in ms${isFull ? ", with the event that shows it (replay --log all)" : ""}:`;
+  const title = `What led to it, times in ms${isFull ? ", with the event that shows it (replay --log all)" : " (c1#2 is operation 2 of client c1)"}:`;
   const story =
     callStory === undefined || reporter === undefined
       ? [page.style.strong(title), ...storyLines(steps, describe, page)]
@@ -61,23 +61,13 @@ export function renderReruns(
   // A search of requests has no random choices, and its plan has only the requests that it needs.
   if (isBrief && explanation.plan.trials !== undefined) return [];
   const method = isBrief ? ":" : ": the failure rate if all later random choices are redrawn";
+  const decided = style.strong(`When it was decided that the run fails${method}`);
+  const needs = style.strong("What it needs in order to fail:");
   const sections = [
     cuttable(furtherStepLines(explanation, printed, describe, page), 0, 3),
     section(isBrief ? [] : renderReplicaTable(explainedReplicas(explanation), page)),
-    cuttable(
-      ["", style.strong(`When it was decided${method}`), ...noReturnLines(explanation, describe, page)],
-      3,
-      2,
-    ),
-    cuttable(
-      [
-        ...(isBrief ? [] : [""]),
-        style.strong("What it needs in order to fail:"),
-        ...partLines(explanation, page),
-      ],
-      1,
-      2,
-    ),
+    cuttable(["", decided, ...noReturnLines(explanation, describe, page)], 3, 2),
+    cuttable([...(isBrief ? [] : [""]), needs, ...partLines(explanation, page)], 1, 2),
   ];
   return screenLines(sections, SCREEN.lineCount - CLOSING_LINES - printedCount, page);
 }
@@ -142,7 +132,8 @@ function stepLines(
   const lines = steps.flatMap(({ event, timeUs, text }, index) => {
     const number = `${index + 1}. `.padStart(numberWidth);
     const place = `${instant(timeUs).padStart(timeWidth)}  ${isBrief ? "" : `${`#${event}`.padStart(eventWidth)}  `}`;
-    const [first = "", ...others] = wrap(visible(text), Math.max(30, width - indent.length - idle.length));
+    const shown = isBrief ? text.replaceAll(/ \(version [^()]*\)/g, "") : text;
+    const [first = "", ...others] = wrap(visible(shown), Math.max(30, width - indent.length - idle.length));
     return [
       number + style.faint(place) + (rows[index] ?? "") + first,
       ...others.map((line) => indent + idle + line),
@@ -174,13 +165,10 @@ function partLines({ parts, plan }: FailureExplanation, { style }: Page): string
   const others = parts.length - necessary.length;
   const shown = necessary.slice(0, PARTS_SHOWN_MAX).map((part) => `  ${visible(partText(part, plan))}`);
   const hidden = necessary.length - shown.length;
+  const needless = `No ${necessary.length === 0 ? "single" : "other"} operation, fault or setting: the run still fails without any one of them`;
   return [
-    ...(necessary.length === 0
-      ? ["  no single part is required: the run still fails if any one is removed"]
-      : shown),
+    ...shown,
     ...(hidden === 0 ? [] : [style.faint(`  … and ${count(hidden)} more`)]),
-    ...(others === 0
-      ? []
-      : [style.faint(`  the run still fails without any one of the other ${counted(others, "part")}`)]),
+    ...(others === 0 ? [] : [style.faint(`  ${needless} (${count(others)} tried).`)]),
   ];
 }

@@ -199,7 +199,7 @@ function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
   );
   return inOrder.map(
     (fault, index) =>
-      `${times[index]} ms  ${faultText(fault)}${fault === kept ? "; stays active during the liveness check" : ""}`,
+      `${times[index]} ms  ${faultText(fault)}${fault === kept ? "; active while recovery is checked" : ""}`,
   );
 }
 
@@ -404,7 +404,7 @@ function linkText(link: NonNullable<Network["crossZone"]>): string {
   const { latency, loss = 0, duplicate = 0, reorder = 0, corrupt = 0, bytesPerSecond, queueBytes } = link;
   const shares = [
     [loss, "lost"],
-    [duplicate, "twice"],
+    [duplicate, "duplicated"],
     [reorder, "out of order"],
     [corrupt, "damaged"],
   ] as const;

@@ -24,7 +24,7 @@ export function renderRegressions(rows: readonly RegressionRow[], total: number,
   const changed = rows.filter(({ result }) => result.notApplied.length > 0);
   const partial = rows.length < total ? `, stopped before the other ${count(total - rows.length)}` : "";
   const verdict = wrong.length === 0 ? "all as expected" : `${count(wrong.length)} NOT AS EXPECTED`;
-  const summary = `${counted(rows.length, "regression")} replayed${partial}: ${verdict}`;
+  const summary = `${counted(rows.length, "regression test")} (bundled or your own) replayed${partial}: ${verdict}`;
   return [
     wrong.length === 0 ? style.good(summary) : style.bad(summary),
     ...wrong.flatMap(({ name, command, result }) => [

@@ -37,7 +37,7 @@ export function describeDecision(
   const shares = odds.map(shareOf);
   return Math.max(...shares) - Math.min(...shares) > 0.2
     ? "No single moment causes the failure: its probability changes gradually."
-    : "No single random choice causes the failure: its probability stays about the same.";
+    : "At no particular moment: the run fails about as often when its random choices are redrawn.";
 }
 
 function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {

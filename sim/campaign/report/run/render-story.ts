@@ -274,5 +274,5 @@ function bitsText(bits: unknown): string {
 function reachedText({ reached, machine, activity }: StoryStep, requests: Requests): string {
   if (reached === null || machine === null) return "";
   const who = reached.length === 0 ? "no other machine" : listed(reached);
-  return `; by then ${who} had ${requests.get(activity) === "get" ? "been asked" : "heard of it"}`;
+  return `; by then ${who} had ${requests.get(activity) === "get" ? "been asked for the key" : "received a message about it"}`;
 }

@@ -90,11 +90,10 @@ export function renderReplay(
 
 /** The verdict of a replay. @param failureCount the unexpected violations, including crossed bounds */
 export function replayVerdict({ violations }: Replay["outcome"], failureCount: number): string {
-  const more = violations.length > 1 ? " (--full shows more)" : "";
+  const more = violations.length > 1 ? " (see --full)" : "";
   if (failureCount > 0) return `FAILED: ${counted(failureCount, "unexpected violation")}${more}.`;
-  if (violations.length > 0)
-    return `No guarantee was violated. The run had ${counted(violations.length, "expected violation")}${more}.`;
-  return "no violation";
+  if (violations.length === 0) return "Verdict: no violation was found in this run.";
+  return `Verdict: ${counted(violations.length, "expected violation")}, of invariants that the policy does not promise${more}.`;
 }
 
 /** Counts the violations that are not shown, by invariant. */

@@ -114,7 +114,7 @@ export function shrinkProgressText(
   const before = faults === originalFaultCount ? "" : ` (${change} ${count(originalFaultCount)})`;
   return (
     `shrinking: ${counted(operations, "operation")}, ${counted(faults, "fault")}${before}, ` +
-    `${counted(machines, "machine")}; ${counted(counts.tried, "candidate")} in ${span(elapsedMs)}`
+    `${counted(machines, "machine")}; tried ${counted(counts.tried, "simpler plan")} in ${span(elapsedMs)}`
   );
 }
 

@@ -8,7 +8,7 @@ import { nextLines } from "../text/screen.ts";
 import type { Page } from "../text/page.ts";
 import { counted } from "../text/units.ts";
 import { visible } from "../text/visible.ts";
-import { bulleted, INDENT, paragraph } from "../text/wrap.ts";
+import { bulleted, INDENT, paragraph, wrap } from "../text/wrap.ts";
 
 const text = z.string();
 
@@ -82,12 +82,11 @@ export function renderVerified(
   const isFirst = earlier.every((each) => each.failure === null);
   const bug = isBrief && failure !== null ? searchTitle(failure.invariant, failure) : null;
   return [
-    page.style[colour](visible(`${id}: ${title}${how}`)),
+    ...wrap(visible(`${bug ?? id}: ${title}${how}`), page.width).map(page.style[colour]),
     ...(reason === null ? [] : paragraph(reason, page)),
     ...(failure === null
       ? []
       : [
-          ...(bug === null ? [] : paragraph(`${bug}:`, page)),
           ...paragraph(failure.summary, page),
           ...storyLines(failure.invariant, failure, page, isFirst ? "first" : "further", notesBefore),
           // The closing lines have the command of the first failure.

@@ -50,8 +50,8 @@ export function reviewOf(report: StudyReport): Review {
 /** The candidates against the bounds, best first. A study without bounds shows its measures instead. */
 function candidateTable({ search, policies, measures, rows, conditions }: StudyReport): NotedTable {
   const title = "Candidates";
-  const notes =
-    conditions.length === 1 ? [] : ["Each figure is from the condition in which the policy did worst."];
+  const worst = "Each figure is the policy's worst over the study's networks, workloads and faults.";
+  const notes = conditions.length === 1 ? [] : [worst];
   if (search === null) {
     const cells = (policy: string): string[] =>
       measures.map((name, index) =>
@@ -75,13 +75,15 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   const ranked = search.candidates.toSorted(
     (a, b) => rank(a) - rank(b) || (a.cost ?? Infinity) - (b.cost ?? Infinity),
   );
+  const boundTitles = texts.map((text) => text.replace(/ in (\S+)$/, ' in "$1"'));
+  const costTitle = `cost: ${search.cost === "messages" ? "messages/op" : search.cost}`;
   const tolerances = new Set(policies.map((policy) => toleranceText(rows, policy)));
   const shared = [...tolerances].flatMap((text) =>
     tolerances.size === 1 && text ? `Failures tolerated by each: ${text}.` : [],
   );
   return {
     title,
-    head: ["policy", ...texts, `cost: ${search.cost}`, "failures tolerated"],
+    head: ["policy", ...boundTitles, costTitle, "failures tolerated"],
     rows: ranked.map(({ policy, cost, bounds, confirmation }) => {
       const judged = confirmation?.result === "refuted" ? confirmation.bounds : bounds;
       const cells = texts.map((text) => boundCell(judged?.find(({ bound }) => bound === text)));
@@ -92,7 +94,7 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
         tolerances.size > 1 ? toleranceText(rows, policy) : "",
       ];
     }),
-    notes: [...notes.map((note) => `${note} The cost is the mean of all.`), ...shared],
+    notes: [...notes.map((note) => `${note} The cost is the mean over them.`), ...shared],
   };
 }
 
@@ -115,7 +117,12 @@ function boundCell(judged: JudgedBound | undefined): TableCell {
   const { verdict, measure, estimate } = judged;
   if (verdict === "undecided" || verdict === "no-evidence") return verdict.replace("-", " ");
   if (estimate.shortRun?.isAboveZero === true && !estimate.value) return { text: verdict, means: "bad" };
-  return { text: `${verdict}: ${worstText(measure, [estimate])}`, means: verdict === "met" ? "ok" : "bad" };
+  // No number of runs can prove a bound of zero.
+  if (verdict === "met" && /(?<!>)=\s*0(?![.\d])/.test(judged.bound))
+    return { text: "none seen", means: "ok" };
+  const worst = worstText(measure, [estimate]);
+  if (verdict === "missed" && worst === "failed") return { text: "too many errors", means: "bad" };
+  return { text: `${verdict}: ${worst}`, means: verdict === "met" ? "ok" : "bad" };
 }
 
 function worstText(name: string, estimates: readonly Estimate[]): string {

@@ -58,6 +58,12 @@ const hasStored = ({ route, changes, ofReads }: Call): boolean =>
   route.method !== "GET" && hasEffectInDatabase(route.label, changes, ofReads);
 const hasWorked = (call: Call): boolean => isSuccess(call) || (isFormRedirect(call) && hasStored(call));
 
+function requestsText(calls: readonly Call[]): string {
+  const results = calls.flatMap((call) => (hasWorked(call) ? [] : call.status || "no response"));
+  if (results.length === 0) return `${calls.length} of ${calls.length} requests`;
+  return `${results.length} of ${calls.length} trial requests got ${[...new Set(results)].join(" or ")}`;
+}
+
 /** How often to call the route in this round. `earlier` holds its calls so far. */
 function repeatsOf(route: Route, round: number, earlier: readonly Call[], isLarge: boolean): number {
   if (!isLarge || round === 0) return route.creates === undefined ? 1 : CREATIONS;
@@ -159,7 +165,7 @@ export async function measureBaseline(session: Session): Promise<Baseline> {
         : outcomeOf(route, callsOf(route), session.loginRequest()),
     ),
     notes: [
-      `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${calls.filter(hasWorked).length} of ${calls.length} requests)`,
+      `without faults, ${succeeded.length} of ${api.routes.length} operations succeed (${requestsText(calls)})`,
       ...(cut === undefined
         ? []
         : [
