@@ -153,6 +153,8 @@ test("no command prints or writes a secret, and plans and traces replay as befor
   const report = await command("run", ["run", ...one, ...campaign, ...outputs], 1, cli);
   expect(report).toContain('"[hidden]"');
   expect(textOf(out("report.junit"))).toContain("visible: ");
+  // The default output leaves out text in which a secret could show.
+  expect(await command("whole", ["merge", out("report.json"), "--full"], 1)).toContain('"[hidden]"');
 
   const plan = out("reports/" + readdirSync(out("reports")).find((name) => name.endsWith("-2.plan.json")));
   expect(textOf(plan)).toContain('"licence": "[hidden .env:LICENCE]"');
@@ -161,7 +163,7 @@ test("no command prints or writes a secret, and plans and traces replay as befor
   const hash = JSON.parse(textOf(trace).split("\n")[0] ?? "").traceHash;
   expect(await command("plan", ["replay", plan, "--log", "all"], 1, cli)).toContain(hash.slice(0, 16));
   expect(printed["plan"]).toContain("visible: postgres is postgres [hidden]");
-  expect(await command("trace", ["replay", trace], 1)).toContain("the same trace as in");
+  expect(await command("trace", ["replay", trace, "--full"], 1)).toContain("the same trace as in");
 
   JSON.parse(await command("calls", ["replay", plan, "--json", "--print", "calls"], 1));
   await command(
