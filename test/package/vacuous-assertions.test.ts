@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { createLocator, type Node, oxc, parse } from "../../sim/services/nodejs/program/transform/syntax.ts";
+import { createLocator, type Node, oxc, parse } from "../../sim/engine/files/syntax.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 

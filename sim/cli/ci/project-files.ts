@@ -2,7 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { type Dirent, readdirSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
-import { oxc } from "../../services/nodejs/program/transform/syntax.ts";
+import { oxc } from "../../engine/files/syntax.ts";
 
 /** The testable files of a project. All paths are relative to the project folder, and begin with `./`. */
 export interface ProjectFiles {

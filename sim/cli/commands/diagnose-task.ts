@@ -10,7 +10,7 @@ import { succeededIn } from "../../engine/shrink/failure.ts";
 import { shrink } from "../../engine/shrink/shrink.ts";
 import { openedOn } from "../../engine/trace/opened-on.ts";
 import { withoutSecrets } from "../../engine/trace/without-secrets.ts";
-import { excerptAt } from "../../services/calls/source-secrets.ts";
+import { excerptAt } from "../../engine/files/source-secrets.ts";
 import { replayWithinMemory } from "../watch-replay.ts";
 import { thisWriter } from "../../campaign/report/run/trace-lines.ts";
 

@@ -3,7 +3,7 @@
  * importing them, because the host may be unable to run them.
  */
 import { dirname, resolve } from "node:path";
-import { oxc } from "../../services/nodejs/program/transform/syntax.ts";
+import { oxc } from "../../engine/files/syntax.ts";
 import { readUserText, UnreadableError } from "../../engine/files/env-file.ts";
 import { BACKEND_NAMES, type BackendName } from "../../services/backends/needs.ts";
 import { isFile } from "../../services/init/draft.ts";

@@ -2,7 +2,7 @@
 import type { TestSource } from "../../campaign/report/html/script-section.ts";
 import { userLines } from "../../campaign/script/timeline.ts";
 import { Secrets } from "../../engine/text/secrets.ts";
-import { linesWithoutSecrets } from "../../services/calls/source-secrets.ts";
+import { linesWithoutSecrets } from "../../engine/files/source-secrets.ts";
 
 const TEST_START = /^\s*(?:await )?(?:t\.)?(?:test|it)(?:\.\w+)*\(\s*(["'`])(.*?)\1/;
 const LINES_MAX = 200;

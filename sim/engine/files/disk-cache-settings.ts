@@ -4,6 +4,7 @@ import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { resolve } from "node:path";
 import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import { ignoringErrors } from "../kernel/try-or.ts";
 
 /** The environment variable that sets the parent folder of the disk store, or disables the store with `off`. */
 export const CACHE_VARIABLE = "CACHE_SIM_CACHE";
@@ -16,12 +17,7 @@ export const TEMPORARY_FOLDER = (getEnvironmentData(NAME) as string | undefined)
 function chooseFolder(): string {
   const folder = resolve(tmpdir(), `${NAME}-${randomUUID()}`);
   setEnvironmentData(NAME, folder);
-  process.once("exit", () => {
-    try {
-      rmSync(folder, { recursive: true, force: true });
-    } catch {
-      // Ignore a failure to remove the folder, because throwing here would change the exit code.
-    }
-  });
+  // Ignore a failure to remove the folder, because throwing here would change the exit code.
+  process.once("exit", () => ignoringErrors(() => rmSync(folder, { recursive: true, force: true })));
   return folder;
 }

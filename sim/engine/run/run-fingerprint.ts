@@ -4,6 +4,7 @@ import type { MachineHooks } from "../world/machines/hooks.ts";
 import { type MachineEnv, withDisk } from "../world/machines/machine-env.ts";
 import { changedEnv } from "./changed-env.ts";
 import type { Outcome } from "./outcome.ts";
+import { tryOr } from "../kernel/try-or.ts";
 
 /**
  * Computes a fingerprint of everything that machines output: the frames that they send, what they write to
@@ -133,10 +134,6 @@ function hashOf(bytes: Uint8Array): number {
 }
 
 function textOf(data: unknown): string {
-  try {
-    return JSON.stringify(data) ?? "";
-  } catch {
-    // The value has a bigint or contains itself.
-    return "cannot be written as JSON";
-  }
+  // This fails if the value has a bigint or contains itself.
+  return tryOr(() => JSON.stringify(data) ?? "", "cannot be written as JSON");
 }

@@ -15,7 +15,7 @@ import { tellOfDiskCall } from "./disk-call.ts";
 import { finishCalls, type LiveCall } from "./live-call.ts";
 import { LostWrites } from "./lost-writes.ts";
 import { Origins } from "./origins.ts";
-import { linesWithoutSecrets } from "./source-secrets.ts";
+import { linesWithoutSecrets } from "../../engine/files/source-secrets.ts";
 import { StepNames } from "./steps.ts";
 import { type Recording, TappedSocket } from "./tapped-socket.ts";
 import { thrownAt } from "./user-stack.ts";

@@ -2,7 +2,7 @@
 import { hasFailed, outcomeText } from "../../campaign/report/calls/call-outcome.ts";
 import type { Call, CallMessage, RecordedCalls } from "../../engine/contract/call.ts";
 import type { Violation } from "../../engine/contract/invariant.ts";
-import { linesWithoutSecrets } from "../calls/source-secrets.ts";
+import { linesWithoutSecrets } from "../../engine/files/source-secrets.ts";
 import { CLIENTS } from "../../engine/contract/program-steps.ts";
 import { groupBy } from "../../engine/kernel/collections.ts";
 import { callStory } from "./call-story.ts";

@@ -4,6 +4,7 @@ import type { Host } from "../../engine/contract/host.ts";
 import type { FinalDatabase, RunRecord, Violation } from "../../engine/contract/invariant.ts";
 import type { System } from "../../engine/contract/system.ts";
 import { givenSecrets, knownSecrets, Secrets } from "../../engine/text/secrets.ts";
+import { ignoringErrors } from "../../engine/kernel/try-or.ts";
 
 /** A host that offers extra results once its run has ended. Hosts that run real processes implement none of these methods. */
 export interface CheckingHost extends Host {
@@ -47,10 +48,7 @@ function noteSecrets(secrets: Secrets, { history, facts, logs = [], endings, rej
   secrets.base = givenSecrets;
   const exchanged = history.map(({ input, output, error }) => [input, output, error]);
   secrets.note([exchanged, facts, endings, rejections]);
-  try {
-    secrets.note(logs.map(({ text }) => text).join("\n"));
-  } catch {
-    // Joining the logs fails if they are too long. Skip them.
-  }
+  // Joining the logs fails if they are too long. Skip them.
+  ignoringErrors(() => secrets.note(logs.map(({ text }) => text).join("\n")));
   for (const value of secrets.values) knownSecrets.add(value);
 }

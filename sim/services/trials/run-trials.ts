@@ -12,7 +12,7 @@ import {
   type Trials,
 } from "../../campaign/trials/trials.ts";
 import { without } from "../../engine/kernel/collections.ts";
-import { excerptAt } from "../calls/source-secrets.ts";
+import { excerptAt } from "../../engine/files/source-secrets.ts";
 import {
   type TrialFinding,
   type TriedPair,

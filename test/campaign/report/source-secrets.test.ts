@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { hideInSource } from "../../../sim/services/calls/source-secrets.ts";
+import { hideInSource } from "../../../sim/engine/files/source-secrets.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 
 const shown = (file: string, text: string): string =>

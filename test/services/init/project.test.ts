@@ -8,7 +8,7 @@ import { machineFile } from "../../../sim/services/init/machine-file.ts";
 import { launchesOf } from "../../../sim/services/init/project/commands.ts";
 import { findMigrations } from "../../../sim/services/init/project/migrations.ts";
 import { readProject } from "../../../sim/services/init/project/read-project.ts";
-import { parse } from "../../../sim/services/nodejs/program/transform/syntax.ts";
+import { parse } from "../../../sim/engine/files/syntax.ts";
 import { projectOf } from "../../support/user-project.ts";
 
 const APP = {

@@ -3,7 +3,7 @@
  * is removed: user code that must be replaced is kept as a comment.
  */
 import type { Edit } from "../../nodejs/program/transform/edits.ts";
-import type { Node } from "../../nodejs/program/transform/syntax.ts";
+import type { Node } from "../../../engine/files/syntax.ts";
 import { SECRETS } from "../code-text.ts";
 import { LOGIN_TODO } from "../machine-file.ts";
 import { calleeOf, type CallNode, keyOf, type ObjectNode, type PropertyNode, Source } from "./source.ts";

@@ -1,6 +1,6 @@
 /** Finds the parts of a machine file in its syntax tree, following references to constants and object spreads. */
 import type { ESTree } from "rolldown/utils";
-import { type Node, parse, walk } from "../../nodejs/program/transform/syntax.ts";
+import { type Node, parse, walk } from "../../../engine/files/syntax.ts";
 
 export type ObjectNode = ESTree.ObjectExpression;
 export type CallNode = ESTree.CallExpression;

@@ -1,6 +1,6 @@
 /** Adds object properties, imports and constants to the text of a machine file, preserving its formatting. */
 import type { Edit } from "../../nodejs/program/transform/edits.ts";
-import type { Node } from "../../nodejs/program/transform/syntax.ts";
+import type { Node } from "../../../engine/files/syntax.ts";
 import type { ObjectNode, Source } from "./source.ts";
 
 const PACKAGE = "cache-sim/node";

@@ -1,6 +1,6 @@
 /** Detects whether the source code has a default for an environment variable. */
 import { readFileSync } from "node:fs";
-import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
+import { type Node, oxc, walk } from "../../../engine/files/syntax.ts";
 import { isFile } from "../draft.ts";
 import { hostPath } from "../../nodejs/host/paths.ts";
 

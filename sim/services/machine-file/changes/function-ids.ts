@@ -8,7 +8,7 @@ import { cached, hashOf } from "../../../engine/files/disk-cache.ts";
 import { memoized } from "../../../engine/kernel/collections.ts";
 import { codeOf, textOf } from "../../nodejs/program/module-code.ts";
 import { projectFiles } from "../../nodejs/program/resolve/module-files.ts";
-import { type Node, oxc } from "../../nodejs/program/transform/syntax.ts";
+import { type Node, oxc } from "../../../engine/files/syntax.ts";
 
 export interface Parts {
   readonly outside: string;

@@ -3,7 +3,7 @@ import type { Violation } from "../../../engine/contract/invariant.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { alternatives, editDistance } from "../../../engine/text/suggest.ts";
 import { type OwnSource, ownSources } from "../../nodejs/program/sources.ts";
-import { createLocator, type Node, walk } from "../../nodejs/program/transform/syntax.ts";
+import { createLocator, type Node, walk } from "../../../engine/files/syntax.ts";
 import { commandFolder, relative, resolve } from "../../nodejs/host/paths.ts";
 
 const NEAR_MAX = 3;

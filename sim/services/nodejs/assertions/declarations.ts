@@ -3,7 +3,7 @@ import type { AssertionKind } from "../../../engine/contract/program-reports.ts"
 import { memoized } from "../../../engine/kernel/collections.ts";
 import type { ModuleCode } from "../program/module-code.ts";
 import { cached } from "../../../engine/files/disk-cache.ts";
-import { importedName, type Node, oxc, walk } from "../program/transform/syntax.ts";
+import { importedName, type Node, oxc, walk } from "../../../engine/files/syntax.ts";
 
 const ENTRY = "cache-sim/assert";
 

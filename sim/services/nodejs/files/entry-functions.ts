@@ -10,6 +10,7 @@ import { direntOf, statsOf } from "./stats.ts";
 import { entryOf, isNothing, type TreeWalk } from "./tree-walk.ts";
 import { inputExists, realInputPath } from "./inputs.ts";
 import { fsConstants } from "../host/constants.ts";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 interface StatOptions {
   readonly bigint?: boolean;
@@ -118,10 +119,7 @@ const FILE_SYSTEM_CLASS = Object.getPrototypeOf(fs.statfsSync("/")) as object;
 /** The stat functions for which `throwIfNoEntry: false` also suppresses ENOTDIR. This varies between Node versions. */
 const QUIET_BELOW_FILES: ReadonlySet<string> = new Set(
   (["stat", "lstat"] as const).filter((name) => {
-    try {
-      return fs[`${name}Sync`](`${process.execPath}/nowhere`, { throwIfNoEntry: false }) === undefined;
-    } catch {
-      return false;
-    }
+    const path = `${process.execPath}/nowhere`;
+    return tryOr(() => fs[`${name}Sync`](path, { throwIfNoEntry: false }) === undefined, false);
   }),
 );

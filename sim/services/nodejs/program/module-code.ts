@@ -16,7 +16,7 @@ import { type Edited, editedColumn } from "./transform/edits.ts";
 import { type ModuleFunction, type ModuleShape, transformModule } from "./transform/es-module.ts";
 import { keepLines } from "./transform/keep-lines.ts";
 import { mayImport, transformScript } from "./transform/script.ts";
-import { parse } from "./transform/syntax.ts";
+import { parse } from "../../../engine/files/syntax.ts";
 import { compileTypeScript } from "./transform/typescript.ts";
 import { counting } from "./counting.ts";
 import { hostPath } from "../host/paths.ts";

@@ -5,7 +5,7 @@ import { requireFile } from "./program-error.ts";
 import { projectFiles } from "./resolve/module-files.ts";
 import { isInstalled } from "./resolve/packages.ts";
 import { resolveInProject } from "./resolve/resolve.ts";
-import { type Node, oxc, parse, walk } from "./transform/syntax.ts";
+import { type Node, oxc, parse, walk } from "../../../engine/files/syntax.ts";
 import { isOfSimulator } from "../host/paths.ts";
 
 export interface OwnSource {

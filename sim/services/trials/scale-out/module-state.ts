@@ -1,7 +1,7 @@
 /** Finds the module-level variables that keep state between requests and that a given request used. */
 import { readFileSync } from "node:fs";
 import { commandFolder, resolve } from "../../nodejs/host/paths.ts";
-import { forEachChild, type Node, parse } from "../../nodejs/program/transform/syntax.ts";
+import { forEachChild, type Node, parse } from "../../../engine/files/syntax.ts";
 
 interface Variable {
   readonly name: string;

@@ -1,5 +1,5 @@
 /** Fetches a service's OpenAPI description, either directly or from a documentation page such as Swagger UI, Scalar or Redoc. */
-import { type Node, oxc, walk } from "../../nodejs/program/transform/syntax.ts";
+import { type Node, oxc, walk } from "../../../engine/files/syntax.ts";
 import { fieldsOf, isObject, jsonOf } from "./json.ts";
 
 export interface Served {

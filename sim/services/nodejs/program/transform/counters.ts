@@ -2,7 +2,7 @@
 import { type CodePoint, WRITE } from "../../../../engine/contract/code-coverage.ts";
 import { applyEdits, type Edit, type Edited } from "./edits.ts";
 import { IMPORT } from "./script.ts";
-import { createLocator, forEachChild, type Node, oxc } from "./syntax.ts";
+import { createLocator, forEachChild, type Node, oxc } from "../../../../engine/files/syntax.ts";
 import { isWriteStatement } from "./write-statements.ts";
 
 export interface Instrumented extends Edited {

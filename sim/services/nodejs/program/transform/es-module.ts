@@ -18,7 +18,7 @@ import {
   type Node,
   parse,
   type Position,
-} from "./syntax.ts";
+} from "../../../../engine/files/syntax.ts";
 
 export interface Request {
   readonly specifier: string;

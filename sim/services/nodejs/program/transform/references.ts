@@ -1,5 +1,5 @@
 /** Scope analysis of strict-mode code: which identifiers refer to a module's imports. */
-import { forEachChild, type Node } from "./syntax.ts";
+import { forEachChild, type Node } from "../../../../engine/files/syntax.ts";
 
 export const isFunction = ({ type }: Node): boolean =>
   type === "FunctionDeclaration" || type === "FunctionExpression" || type === "ArrowFunctionExpression";

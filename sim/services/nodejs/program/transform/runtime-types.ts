@@ -8,7 +8,7 @@ import { resolveInProject } from "../resolve/resolve.ts";
 import { isTypeScript } from "../resolve/tsconfig.ts";
 import { cached } from "../../../../engine/files/disk-cache.ts";
 import { applyEdits, type Edit } from "./edits.ts";
-import { importedName, nameOf, type Node, parse, walk } from "./syntax.ts";
+import { importedName, nameOf, type Node, parse, walk } from "../../../../engine/files/syntax.ts";
 import { readInputText } from "../../files/inputs.ts";
 
 /** A TypeScript type: the source text of a built-in type, a type name to look up, or a union as an array. */

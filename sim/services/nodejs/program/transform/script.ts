@@ -1,7 +1,7 @@
 /** Code that is not an ES module runs unchanged, except that `import()` is redirected to our loader. */
 import type { ParseResult } from "rolldown/utils";
 import { applyEdits, type Edit, type Edited } from "./edits.ts";
-import { oxc, walk } from "./syntax.ts";
+import { oxc, walk } from "../../../../engine/files/syntax.ts";
 
 /** The identifier that replaces the `import` keyword. It has the same length, so columns do not shift. */
 export const IMPORT = "$mport";

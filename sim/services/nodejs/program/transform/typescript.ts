@@ -4,7 +4,7 @@ import type { TsconfigCompilerOptions } from "rolldown/utils";
 import { tsconfigOf } from "../resolve/tsconfig.ts";
 import { cached } from "../../../../engine/files/disk-cache.ts";
 import { withRuntimeTypes } from "./runtime-types.ts";
-import { createLocator, oxc, parse, walk } from "./syntax.ts";
+import { createLocator, oxc, parse, walk } from "../../../../engine/files/syntax.ts";
 
 export interface CompiledTypeScript {
   readonly code: string;

@@ -3,7 +3,7 @@
  * have for code that never ran. The result only points readers to code, and never decides whether a check passes.
  */
 import { exists, hasFlag } from "@ioredis/commands";
-import { forEachChild, type Node } from "./syntax.ts";
+import { forEachChild, type Node } from "../../../../engine/files/syntax.ts";
 
 /** The names of methods that write, grouped by library. A name that several libraries share is listed once. */
 const METHODS: ReadonlySet<string> = new Set(

@@ -6,7 +6,7 @@ import { METHODS } from "node:http";
 import { createRequire } from "node:module";
 import { BackendError } from "../../../backends/backend-error.ts";
 import { findPackages } from "../../../backends/optional-packages.ts";
-import { type Node, oxc, walk } from "../../../nodejs/program/transform/syntax.ts";
+import { type Node, oxc, walk } from "../../../../engine/files/syntax.ts";
 import { WorkloadError } from "../../generated-workload.ts";
 import { type Fields, fieldsOf, parsedJson, textOf } from "../../openapi/json.ts";
 import {

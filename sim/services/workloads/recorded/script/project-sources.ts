@@ -8,7 +8,7 @@ import { ignoredAmong } from "../../../../engine/files/git-ignore.ts";
 import { groupBy, memoized } from "../../../../engine/kernel/collections.ts";
 import { tryJson } from "../../../../engine/text/try-json.ts";
 import { basename, hostPath, join, relative } from "../../../nodejs/host/paths.ts";
-import { oxc } from "../../../nodejs/program/transform/syntax.ts";
+import { oxc } from "../../../../engine/files/syntax.ts";
 import { fieldsOf, stemOf } from "../../openapi/json.ts";
 
 export interface Sources {

@@ -1,8 +1,8 @@
-/** Loads the parser lazily. It takes 60 ms and 18 MiB to load, and a run with a warm cache does not need it. */
+/** Loads the parser lazily. It takes 60 ms and 18 MiB to load, and a run whose modules are already transformed does not need it. */
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
 import type * as Oxc from "rolldown/utils";
-import { builtModule } from "../../../../engine/files/package-files.ts";
+import { builtModule } from "./package-files.ts";
 
 export type Node = Oxc.ESTree.Node;
 

@@ -1,9 +1,9 @@
 /** Finds and redacts secrets that are hard-coded in the user's source files. */
 import { readFileSync } from "node:fs";
-import type { CodeExcerpt, RecordedCalls, SourceLine } from "../../engine/contract/call.ts";
-import { shortened } from "../../engine/text/shortened.ts";
-import { forEachChild, type Node, parse } from "../nodejs/program/transform/syntax.ts";
-import { isSecretName } from "../../engine/text/secret-names.ts";
+import type { CodeExcerpt, RecordedCalls, SourceLine } from "../contract/call.ts";
+import { shortened } from "../text/shortened.ts";
+import { forEachChild, type Node, parse } from "./syntax.ts";
+import { isSecretName } from "../text/secret-names.ts";
 
 type Hide = NonNullable<RecordedCalls["hideSecrets"]>;
 
