@@ -62,5 +62,6 @@ export function subjectProblems(place: string, policy: string, replication: numb
   if (problem !== null) return [visible(`${place}: ${problem}`)];
   const name = subjectBaseName(policy);
   if (isSubjectFile(name) || policyNames.some((known) => isSameSubject(known, name))) return [];
-  return [visible(`${place}: ${unknownName("policies", name, policyNames)}`)];
+  const hint = place === "--policy" && name.includes(",") ? "; each --policy takes one name" : "";
+  return [visible(`${place}: ${unknownName("policies", name, policyNames)}${hint}`)];
 }

@@ -17,9 +17,7 @@ export class UsageError extends Error {
 
 /** The error for an unknown name, with a suggestion. @param place the flag or field that gave the name */
 export function unknownName(place: string, what: string, name: string, known: readonly string[]): UsageError {
-  const hint =
-    /^--\S+$/.test(place) && name.includes(",") ? `; each ${place} takes one name` : didYouMean(name, known);
-  return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${hint}`);
+  return new UsageError(`${place}: expected ${oneOf(what, known)}, got "${name}"${didYouMean(name, known)}`);
 }
 
 /** Runs synchronous or asynchronous work, and converts errors of the given class to UsageErrors, prefixed with `before`. */
