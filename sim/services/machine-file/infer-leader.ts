@@ -13,6 +13,8 @@ interface Exchange {
   readonly first: Request;
   latestUs: number;
   hasResponse: boolean;
+  /** How many requests still await a response. If none does, a later write of the responder is a request of its own. */
+  pendingCount: number;
 }
 
 /** A request may consist of several writes at the same time, such as a header and its body. */
@@ -20,7 +22,7 @@ interface Request {
   readonly atUs: number;
   size: number;
   writeCount: number;
-  /** The time of the previous request on this link, if that was a vote request. */
+  /** The time of the previous request on this link, if that was a vote request. Smaller ones are skipped: they may be responses. */
   readonly voteUs: number;
 }
 
@@ -37,6 +39,7 @@ export class LeaderInference {
   /** The latest exchange of each pair of replicas, and the latest request on each link. */
   private readonly exchanges = new Map<string, Exchange>();
   private readonly requests = new Map<string, Request>();
+  private firstRequest: Request | undefined;
   /** The latest exchanges that got a response, as far back as they have the same requester. */
   private streak: Exchange[] = [];
   /** Sizes vary with the numbers in a message, so a size may be off by less than `margin`. */
@@ -49,14 +52,14 @@ export class LeaderInference {
   noteWrite(from: string, to: string, atUs: number, size: number): void {
     const pair = [from, to].sort().join();
     const last = this.exchanges.get(pair);
-    const open = last !== undefined && atUs - last.latestUs <= PAUSE_US ? last : undefined;
+    const pauseUs = last?.responder === from && last.pendingCount <= 0 && this.leader ? 0 : PAUSE_US;
+    const open = last !== undefined && atUs - last.latestUs <= pauseUs ? last : undefined;
+    if (open !== undefined && atUs > open.latestUs) open.pendingCount += open.responder === from ? -1 : 1;
     if (open !== undefined) open.latestUs = atUs;
     if (open?.responder === from) return this.noteResponse(open);
     const first = this.noteRequest(from, to, atUs, size);
-    this.exchanges.set(
-      pair,
-      open ?? { requester: from, responder: to, first, latestUs: atUs, hasResponse: false },
-    );
+    const fresh = { first, latestUs: atUs, hasResponse: false, pendingCount: 1 };
+    this.exchanges.set(pair, open ?? { requester: from, responder: to, ...fresh });
   }
 
   private isVote(size: number): boolean {
@@ -66,7 +69,8 @@ export class LeaderInference {
   private noteRequest(from: string, to: string, atUs: number, size: number): Request {
     const last = this.requests.get(`${from} ${to}`);
     const isContinued = last?.atUs === atUs && last.writeCount < this.sizes.writeCount;
-    const voteUs = last !== undefined && this.isVote(last.size) ? last.atUs : -Infinity;
+    const earlierUs = last !== undefined && last.size < this.sizes.vote ? last.voteUs : -Infinity;
+    const voteUs = last !== undefined && this.isVote(last.size) ? last.atUs : earlierUs;
     const request = isContinued ? last : { atUs, size: 0, writeCount: 0, voteUs };
     request.size += size;
     request.writeCount++;
@@ -84,12 +88,15 @@ export class LeaderInference {
     const { requester, first, hasResponse } = exchange;
     exchange.hasResponse = true;
     if (hasResponse || this.isVote(first.size)) return;
+    this.firstRequest ??= first;
     if (this.streak[0]?.requester !== requester) this.streak = [];
     if (this.streak.push(exchange) < HEARTBEATS * (this.replicas.length - 1)) return;
     if (this.leader === undefined) {
       // Before any fault, all other replicas must follow.
       if (new Set(this.streak.map(({ responder }) => responder)).size < this.replicas.length - 1) return;
-      const { size: vote, writeCount } = (this.streak[0] as Exchange).first;
+      // A rival candidate may have ended the streak after the vote request. The first request of the run then shows its size.
+      const opening = (this.streak[0] as Exchange).first;
+      const { size: vote, writeCount } = opening.size === first.size ? (this.firstRequest ?? first) : opening;
       this.sizes = { vote, heartbeat: first.size, margin: Math.abs(vote - first.size) / 2, writeCount };
     }
     this.leader = requester;

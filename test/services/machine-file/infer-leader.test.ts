@@ -55,6 +55,33 @@ test("if votes and heartbeats have the same size, a later leader is recognized b
   expect(inference.leader).toBe("b");
 });
 
+test("a candidate that has just rejected a rival is recognized at its first message", () => {
+  const { inference, call, send } = ledByA();
+  call("c", ["b"], VOTE);
+  call("b", ["c"], VOTE);
+  send("b", "c", APPEND);
+  expect(inference.leader).toBe("b");
+});
+
+test("a winner that responds to an old request of the deposed leader is recognized at its first message", () => {
+  const { inference, call, send } = ledByA();
+  call("b", ["a"], VOTE);
+  call("a", ["b"], APPEND);
+  send("b", "a", APPEND);
+  expect(inference.leader).toBe("b");
+});
+
+test("the size of a vote request is learned even if the first election had two candidates", () => {
+  const { inference, call, send, heartbeats, wait } = createCluster();
+  call("a", ["b", "c"], VOTE);
+  call("b", ["c"], VOTE);
+  heartbeats("a", ["b", "c"], 4);
+  wait(300);
+  call("b", ["c"], VOTE);
+  send("b", "c", APPEND);
+  expect(inference.leader).toBe("b");
+});
+
 test("a candidate that is rejected again and again does not lead", () => {
   const { inference, heartbeats } = ledByA();
   heartbeats("b", ["c"], 20, VOTE);
@@ -80,6 +107,7 @@ test("a deposed leader whose last requests get responses does not lead again", (
 test("old requests that leave together on a new connection are no election", () => {
   const { inference, send } = ledByA();
   send("b", "c", VOTE, APPEND);
+  send("b", "c", APPEND);
   expect(inference.leader).toBe("a");
 });
 
