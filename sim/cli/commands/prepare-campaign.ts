@@ -293,7 +293,7 @@ class JobSelection {
     const { weight } = adaptedScenario(job.scenario, tested);
     const reportsCode = this.reportsCode && tested.machines !== undefined;
     // A run of programs is too slow for the whole list to go first, so only the likeliest cases do.
-    const caseCount = tested.machines !== undefined && job.scenario.faults.some(asksForCases) ? 3 : undefined;
+    const caseCount = tested.machines !== undefined && job.scenario.faults.some(asksForCases) ? 4 : undefined;
     const fields = { system: tested.name, weight, caseCount, hasOwnChecks: tested.machines?.hasOwnChecks };
     return { ...job, ...fields, ...(reportsCode && { reportsCode }) };
   }

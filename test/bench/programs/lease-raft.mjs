@@ -18,6 +18,7 @@ const stored = fs.existsSync("state") ? JSON.parse(fs.readFileSync("state", "utf
 const { log = [{ term: 0 }] } = stored;
 let { term = 0, vote = null } = stored;
 let [role, leader, committed, heardMs, electionTimer] = ["follower", null, 0, performance.now(), undefined];
+if (bug("votes-after-restart")) heardMs = -Infinity;
 const [values, waiting, next, confirmedMs] = [new Map(), new Map(), new Map(), new Map()];
 
 function save() {
@@ -113,7 +114,7 @@ async function replicate(peer) {
     committed,
   });
   if (response === null || role !== "leader" || term !== sentTerm) return;
-  confirmedMs.set(peer, sentMs);
+  confirmedMs.set(peer, bug("lease-from-response") ? leaseClock() : sentMs);
   const last = start + entries.length - 1;
   next.set(peer, response.ok ? last + 1 : Math.min(response.hint, log.length));
   if (response.ok && (log[last].term === term || bug("commits-old-term"))) commitUpTo(last);

@@ -24,5 +24,7 @@ export const system = defineSystem({
       "An entry of an earlier term is committed by counting replicas, as in figure 8 of the Raft paper",
     ],
     "wall-clock-lease": ["The lease is measured with the wall clock"],
+    "lease-from-response": ["The lease starts when a response arrives, however late that is"],
+    "votes-after-restart": ["A restarted replica votes while the lease that it has granted still runs"],
   }),
 });

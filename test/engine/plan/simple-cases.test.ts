@@ -7,7 +7,7 @@ import type { DocumentRow } from "../../../sim/campaign/search/document/document
 import { shareBudget } from "../../../sim/campaign/search/schedule.ts";
 import { emptyTally } from "../../../sim/campaign/search/tally.ts";
 import { selectPolicyJobs } from "../../../sim/cli/commands/policy-jobs.ts";
-import type { SubjectGuarantees } from "../../../sim/engine/contract/system.ts";
+import type { SubjectGuarantees, SystemMachines } from "../../../sim/engine/contract/system.ts";
 import { listCases } from "../../../sim/engine/plan/draw/simple-cases.ts";
 import { preparePlan } from "../../../sim/engine/registry/prepare-plan.ts";
 import { caseName, isSequence, PLAIN_MOMENTS } from "../../../sim/engine/world/faults/simple-case.ts";
@@ -32,6 +32,17 @@ test.each<[Partial<SubjectGuarantees>, number]>([
 ])("a policy that declares %j is tested with %i distinct systematic fault cases", (declared, count) => {
   const names = casesOf(declared).map(caseName);
   expect([names.length, new Set(names).size]).toEqual([count, count]);
+});
+
+test("the first 16 cases of a program that cannot lose a disk include its three sequences", () => {
+  const replicas = ["store-1", "store-2", "store-3"];
+  const machines = { replicas: [replicas] } as unknown as SystemMachines;
+  const faults = listCases(loadedScenario("leaders-cases"), { machines, survives: () => false }, "p").map(
+    ({ fault }) => fault,
+  );
+  const sequences = ["others-restart", "late-responses", "voter-restarts"];
+  expect(faults.slice(0, 16).filter(isSequence)).toEqual(sequences);
+  expect([...new Set(faults.filter(isSequence))]).toEqual(sequences);
 });
 
 test("no systematic single-fault cases are listed for a scenario that does not ask for them", () => {

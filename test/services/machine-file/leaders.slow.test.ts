@@ -103,6 +103,19 @@ test("a case loses the first vote request, which is not sent before the fault, a
   expect(violations).toEqual([]);
 });
 
+test.each([
+  ["late-responses", "lease-from-response"],
+  ["voter-restarts", "votes-after-restart"],
+] as const)("the sequence %s finds the bug %s in a program", async (fault, bug) => {
+  const { plan, options } = await drawn(`./test/bench/programs/lease-raft.sim.mjs#${bug}`, "leaders-cases");
+  const faults = plan.faults
+    .filter(isTerm)
+    .slice(0, 1)
+    .map((term) => ({ ...term, case: { role: "leader", fault, moment: "idle" } as const }));
+  const { violations } = await run({ ...plan, faults }, options);
+  expect(violations.map(({ invariant }) => invariant)).toEqual(["linearizable"]);
+});
+
 test("a vote that arrives in the next election finds a candidate that counts it", async () => {
   const policy = "./test/bench/programs/lease-raft.sim.mjs#stale-vote";
   const { registry, options } = await drawn(policy, "leaders-terms");

@@ -37,7 +37,9 @@ export function listCases(
     if (fault.startsWith("clock")) return supports?.clockFaults !== false && budget.clockSkewMs > 0;
     if (fault === "disk-loss")
       return isDurable && mayForget && machines.every((each) => system.survives?.(fault, each) !== false);
-    if (isSequence(fault) && (system.machines !== undefined || machines.length < 3)) return false;
+    // The runs of programs are slow, so they get only the sequences that test leases.
+    const testsLeases = ["others-restart", "late-responses", "voter-restarts"].includes(fault);
+    if (isSequence(fault) && (machines.length < 3 || (system.machines && !testsLeases))) return false;
     if (fault === "expiry") return system.workload?.expiringWrite !== undefined;
     if (["full-disk", "sync-failure", "slow-disk", "diverged-log"].includes(fault)) return isDurable;
     return mayCrash || !crashesIn(fault);

@@ -83,20 +83,24 @@ export function delaysOf({ plan }: Simulation, { moment }: SimpleCase, to: strin
   return moment === "handover" ? lags : [{ kind: "clog", ...UNTIMED, from: to }, ...lags];
 }
 
-/** Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of any other kind on each link. */
-export function loseUnusualMessages(
-  { system, kernel, world, observed }: Simulation,
-  term: Fault,
-  stage: TermStage,
-): void {
+/** `kind` is null if the message does not belong to the protocol. For a program, `message.kind` gives it instead. */
+type SendListener = (from: string, message?: Outgoing, kind?: string | null) => void;
+
+function listenToSends({ system, world }: Simulation, stage: TermStage, listener: SendListener): void {
+  if (system.machines !== undefined) return stage.listen("sends", [REPLICA_MESSAGE], listener);
   const { frameListener } = world.moments;
   const nameOf = system.createMessageNamer?.();
-  const [usualKinds, lost] = [new Set<string>(), new Set<string>()];
-  if (nameOf === undefined) return stage.listen("sends", [REPLICA_MESSAGE], offer);
   world.moments.frameListener = (from, frame, message) => {
     frameListener?.(from, frame, message);
-    offer(from, message, nameOf(from, message?.receiver?.() ?? null, frame));
+    listener(from, message, nameOf?.(from, message?.receiver?.() ?? null, frame));
   };
+}
+
+/** Learns which kinds of messages are sent before the fault. Until the case ends, drops the first message of any other kind on each link. */
+export function loseUnusualMessages(simulation: Simulation, term: Fault, stage: TermStage): void {
+  const { kernel, observed } = simulation;
+  const [usualKinds, lost] = [new Set<string>(), new Set<string>()];
+  listenToSends(simulation, stage, offer);
 
   function offer(from: string, message?: Outgoing, kind = message?.kind?.() ?? null): void {
     const to = message?.receiver?.() ?? null;
@@ -112,14 +116,10 @@ export function loseUnusualMessages(
 }
 
 /** Collects the protocol messages that are sent to a machine from now on, by their senders. */
-export function recordMessagesTo({ system, world }: Simulation, machine: string): Map<string, Outgoing[]> {
-  const { frameListener } = world.moments;
-  const nameOf = system.createMessageNamer?.();
+export function recordMessagesTo(simulation: Simulation, stage: TermStage, machine: string) {
   const sent = new Map<string, Outgoing[]>();
-  world.moments.frameListener = (from, frame, message) => {
-    frameListener?.(from, frame, message);
-    if (message?.receiver?.() === machine && nameOf?.(from, machine, frame) !== null)
-      pushTo(sent, from, message);
-  };
+  listenToSends(simulation, stage, (from, message, kind) => {
+    if (message?.receiver?.() === machine && kind !== null) pushTo(sent, from, message);
+  });
   return sent;
 }

@@ -26,13 +26,15 @@ function cutOff(run: CaseSteps, machine: string, ...kept: Fault[]): void {
 }
 
 /** Cuts off `outsider` and restarts other machines. One that has no journal may take long to recover, so it counts as absent. */
-function* cutOffAndRestart(run: CaseSteps, outsider: string, machines: string[]): Steps {
-  yield* run.restart(machines, [isolation(run, outsider)]);
+function* cutOffAndRestart(run: CaseSteps, outsider: string, machines: string[], ...kept: Fault[]): Steps {
+  yield* run.restart(machines, [isolation(run, outsider), ...kept]);
   run.demandWithout(outsider, ...(run.simulation.budget.isDurable ? [] : machines));
 }
 
 /** Completes a write, and then sends a read to the machine that is cut off, without waiting for its response. */
 function* overwrite(run: CaseSteps, writer: string, outsider: string): Steps {
+  // A program rejects a write that comes before the election, and the retry would come after the old lease has ended.
+  if (run.simulation.system.machines) yield* run.waitWhile(() => run.findLeader() === outsider, LASTING_MS);
   yield run.atEach([writer], "write");
   run.call("read", outsider);
   yield run.sleep(BRIEF_MS);
@@ -61,16 +63,16 @@ const othersRestart: Sequence = function* (run, { target, peer, other }) {
 
 /** Responses from before the cut must neither confirm a later read nor start a lease. */
 const lateResponses: Sequence = function* (run, { target, peer }) {
-  const sent = recordMessagesTo(run.simulation, target);
-  const held: Fault = { kind: "clog", ...UNTIMED, to: target };
-  run.inject([held]);
+  const sent = recordMessagesTo(run.simulation, run.stage, target);
+  const held = run.allBut(target).map((from): Fault => ({ kind: "clog", ...UNTIMED, from, to: target }));
+  run.inject(held);
   for (let ms = 0; ms < LASTING_MS && sent.size === 0; ms += EXCHANGE_MS) {
     run.call("read", target);
     yield run.sleep(EXCHANGE_MS);
   }
   run.isSetUp &&= sent.size > 0;
   yield run.sleep(BRIEF_MS);
-  cutOff(run, target, held);
+  cutOff(run, target, ...held);
   yield* overwrite(run, peer, target);
   run.inject([oneWayCutOf([target], run.allBut(target))]);
   yield run.sleep(0);
@@ -83,12 +85,16 @@ const lateResponses: Sequence = function* (run, { target, peer }) {
 
 /** A candidate is already waiting when the voter restarts, so it can win while the lease of the old leader still runs. */
 const voterRestarts: Sequence = function* (run, { leader, peer: voter, other: candidate }) {
-  const sent = recordMessagesTo(run.simulation, voter);
-  run.inject([cutOf(leader, [candidate])]);
+  const sent = recordMessagesTo(run.simulation, run.stage, voter);
+  // A request on a connection cannot be copied. So a program's candidate is paused, and its overdue timer fires after the restart.
+  const pause: Fault = { kind: "pause", ...UNTIMED, machine: candidate };
+  const paused = run.simulation.system.machines ? [pause] : [];
+  run.inject([cutOf(leader, [candidate]), ...paused]);
   run.call("read", candidate);
   yield run.sleep(LASTING_MS);
   run.isSetUp &&= run.findLeader() === leader;
-  yield* cutOffAndRestart(run, leader, [voter]);
+  yield* cutOffAndRestart(run, leader, [voter], ...paused);
+  run.lift(1);
   sent.get(candidate)?.forEach((message) => message.deliverCopy?.());
   yield* overwrite(run, candidate, leader);
 };
@@ -159,7 +165,7 @@ const expiry: Sequence = function* (run, { leader, target }) {
  * restarted voter may ignore candidates for a while.
  */
 const twoCandidates: Sequence = function* (run, { leader: voter, peer, other }) {
-  const sent = recordMessagesTo(run.simulation, voter);
+  const sent = recordMessagesTo(run.simulation, run.stage, voter);
   const [apart, muted] = [cutOf(peer, [other]), oneWayCutOf([voter], [peer, other])];
   const held = [peer, other].map((from): Fault => ({ kind: "clog", ...UNTIMED, from, to: voter }));
   const hasWinner = (): boolean => (run.findLeader() ?? voter) !== voter;

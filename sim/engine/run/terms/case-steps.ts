@@ -35,7 +35,7 @@ export class CaseSteps {
   isDemanding = true;
   /** Whether the situation that the case is about has arisen. Otherwise the case does not count as run. */
   isSetUp = false;
-  protected readonly stage: TermStage;
+  readonly stage: TermStage;
   protected active: Fault[] = [];
   protected hasStalled = false;
   private readonly leaders: Leaders;
