@@ -5,7 +5,6 @@ story: >
   If one cache node or all of them restart at peak load, does the database survive? Do we need replicas, a journal,
   or a limit on loads?
 scenario:
-  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: 3 }
   origin: { concurrency: 3, serviceTime: 500ms, abandoned: finish }
   application: { timeout: 2s, warm: 50 }
@@ -36,6 +35,7 @@ faults:
     - { kind: crash, among: n3, count: 1, between: 5s..6s, lasts: 1s, disk: kept }
 measures: [availability, time-to-recover, hit-ratio, origin-load, origin-load-peak, messages]
 bounds: ["time-to-recover < 20s"]
+# The database is the scarce resource here, not the cache's CPU time.
 cost: origin-load
 seeds: 20
 safeLoad:

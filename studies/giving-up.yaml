@@ -6,7 +6,6 @@ story: >
   Pings go out every half second. After how many without an answer should the next owner take over the keys of a silent
   primary: when nodes crash, and when nothing is wrong but the network?
 scenario:
-  cpu: none # remove this to count CPU time with the shipped calibration
   cluster: { machines: 5 }
   workload: { clients: 5, rate: 15/s, keys: 12, mix: { get: 6, set: 4 } }
   phases: { safety: 10s, settle: 5s, audit: 3s }
@@ -26,5 +25,4 @@ faults:
   crashes: [{ kind: crash, count: 1, lasts: 2s..6s, between: 2s..10s }]
 measures: [availability, read-p99, write-p99, stale-hits, broken-keys, messages]
 bounds: ["availability > 97% in crashes", "broken-keys = 0 in none"]
-cost: messages
 seeds: 200
