@@ -7,6 +7,7 @@ import { storedKeyOf } from "./protocols.ts";
 import { valueText } from "./cache-words.ts";
 import type { Snapshot } from "../../engine/contract/system-node.ts";
 import { tryJson } from "../../engine/text/try-json.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 
 /**
  * Creates snapshots of the cache's state. The state is one immutable value, so a snapshot is just a reference to it, and recorded
@@ -99,11 +100,9 @@ function copyText(record: CacheRecord | undefined): string | null {
  */
 function describe(value: unknown, described: WeakMap<object, unknown>): unknown {
   if (typeof value !== "object" || value === null) return value;
-  const known = described.get(value);
-  if (known !== undefined) return known;
-  const plain = isVersion(value) ? formatVersion(value) : describeParts(value, described);
-  described.set(value, plain);
-  return plain;
+  return memoized(described, value, () =>
+    isVersion(value) ? formatVersion(value) : describeParts(value, described),
+  );
 }
 
 function describeParts(value: object, described: WeakMap<object, unknown>): unknown {

@@ -3,7 +3,7 @@ import { ClientRequest } from "node:http";
 import type { Http2Stream } from "node:http2";
 import type { CallMessage, CallSink, UncaughtError } from "../../engine/contract/call.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { memoized } from "../../engine/kernel/collections.ts";
+import { memoized, sumOf } from "../../engine/kernel/collections.ts";
 import type { Kernel } from "../../engine/kernel/kernel.ts";
 import { hiddenOf } from "../nodejs/internals.ts";
 import { type DiskWrite, setWiretap, type WaitKind } from "../nodejs/net/wiretap.ts";
@@ -178,9 +178,7 @@ export function recordCalls(
       return diskListeners.size === 0 ? null : tellOfWrite;
     },
     waits(instance, kind) {
-      let holdMs = 0;
-      for (const listener of waitListeners) holdMs += listener(instance.machine.id, kernel.cause.label, kind);
-      return holdMs;
+      return sumOf([...waitListeners], (listener) => listener(instance.machine.id, kernel.cause.label, kind));
     },
     socket: (instance, handle) => new TappedSocket(recording, instance, handle),
     stream,

@@ -1,4 +1,4 @@
-import { groupBy } from "../../../engine/kernel/collections.ts";
+import { groupBy, sumOf } from "../../../engine/kernel/collections.ts";
 import type { BaselineComparison } from "../../search/document/baseline.ts";
 import type { Finding } from "../../search/findings.ts";
 import type { CampaignDocument, KeptPlan } from "../../search/document/document.ts";
@@ -101,9 +101,8 @@ function totals(cases: readonly Case[], keptCount: number): string {
 }
 
 function secondsOf({ rows, timings }: CampaignDocument, scenario: string): string {
-  const ms = rows.reduce(
-    (sum, row, index) => sum + (row.scenario === scenario ? (timings.busyMs[index] ?? 0) : 0),
-    0,
+  const ms = sumOf([...rows.entries()], ([at, row]) =>
+    row.scenario === scenario ? (timings.busyMs[at] ?? 0) : 0,
   );
   return (ms / 1000).toFixed(3);
 }

@@ -1,5 +1,4 @@
-import type { Chooser } from "../../kernel/choices.ts";
-import { site } from "../../kernel/choices.ts";
+import { type Chooser, site } from "../../kernel/choices.ts";
 import type { Cause } from "../../kernel/cause.ts";
 import { latencySampler, type LatencySampler } from "./latency.ts";
 import type { NetworkOptions } from "./network-settings.ts";

@@ -10,6 +10,7 @@ import { CONDITIONS, isPath } from "./resolve/resolve.ts";
 import { isTypeScript } from "./resolve/tsconfig.ts";
 import type { Import, Patch } from "./module-access.ts";
 import type { Request } from "./transform/es-module.ts";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 /** The importing module. When the entry point is loaded there is none, and `url` is undefined. */
 interface Parent {
@@ -159,12 +160,8 @@ export class EsModules {
     { parentURL = "file:///" }: HookContext,
   ): { url: string; format?: string } => {
     const url = this.resolve(specifier, parentAt(parentURL));
-    try {
-      return { url, format: this.load(url).format };
-    } catch {
-      // Leave the format undefined, since a load hook may be able to handle the file.
-      return { url };
-    }
+    // If loading fails, leave the format undefined, since a load hook may be able to handle the file.
+    return tryOr(() => ({ url, format: this.load(url).format }), { url });
   };
 
   private resolve(specifier: string, { file }: Parent): string {

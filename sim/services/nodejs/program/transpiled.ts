@@ -1,5 +1,6 @@
 /** Runs TypeScript that uses `import` and `export` as if tsx or tsc had compiled it to CommonJS. */
 import type { Binding, Imported, ModuleFunction, ModuleShape } from "./transform/es-module.ts";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 type Exports = Record<string, unknown>;
 
@@ -58,14 +59,8 @@ function namespaceOf(exports: Exports): unknown {
 
 function define(exports: object, name: string, binding: Binding): void {
   Object.defineProperty(exports, name, {
-    get() {
-      try {
-        return binding();
-      } catch {
-        // In an import cycle, an uninitialized export is undefined in CommonJS, whereas an ES module would throw.
-        return undefined;
-      }
-    },
+    // In an import cycle, an uninitialized export is undefined in CommonJS, whereas an ES module would throw.
+    get: () => tryOr(binding, undefined),
     set(value: unknown) {
       Object.defineProperty(exports, name, { value, writable: true });
     },

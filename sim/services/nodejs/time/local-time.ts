@@ -3,8 +3,7 @@
  * `Date.prototype`, so the replaced methods look up the running program.
  */
 import { runningInstance } from "../program-instance.ts";
-import { type Replacement, replaceProperty } from "../replacement.ts";
-import { replaceMethod } from "../replacement.ts";
+import { type Replacement, replaceMethod, replaceProperty } from "../replacement.ts";
 import { describeZone, momentOf, offsetMs, zoneOf } from "./zone.ts";
 import { replaceArguments, withLocale } from "../host/locale.ts";
 
