@@ -102,9 +102,8 @@ export function toAction<Args extends readonly unknown[]>(
       this.process.exitCode = await unlessDiskWasFull(() => command(this, ...args));
     } catch (error) {
       if (error instanceof UsageError) {
-        // Keep a command or a FILE:LINE message on one line, so that it can be copied or parsed.
-        const isKept =
-          error.lines.length > 1 || Boolean(env["COLUMNS"]) || /npx |^\S+:\d/.test(error.message);
+        // Keep a command, a FILE:LINE message and any message in a log on one line, so that it can be copied or parsed.
+        const isKept = error.lines.length > 1 || !(stderr.columns > 0) || /npx |^\S+:\d/.test(error.message);
         const lines = isKept ? error.lines : wrap(error.message, SCREEN.width);
         printLines(stderr, [...takeHeldNotes().map(visible), ...lines]);
         this.process.exitCode = EXIT.usage;
