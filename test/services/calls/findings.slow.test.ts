@@ -77,7 +77,7 @@ test.each([
     const { stdout, findings } = await run(projectOf(diaryOf(store)), "outage.yaml", "--seeds", "1..4");
     expect(findings.map(({ diagnosis }) => diagnosis?.source)).toEqual([{ file: "diary.mjs", line }]);
     expect(stdout).toContain(`Likely cause: diary ${text} at diary.mjs:${line} and had not synced`);
-    expect(stdout).toMatch(/fault begins: power-loss.*\n.* diary +LOSES that/);
+    expect(stdout).toMatch(/fault begins: power-loss.*\s+200 ms\n.* diary +LOSES that/);
     expect(stdout).not.toMatch(/CRASHES|final#1 +POST/);
   },
 );

@@ -132,8 +132,8 @@ test("file writes and renames are not fault injection points unless the test pla
   );
 });
 
-test('the "replicas" scenarios run by default only if a program runs on several machines', async () => {
-  expect(await usualSets([policy])).toEqual(["dense", "replicas"]);
+test('the "replicas" and "leaders" scenarios run by default only if a program runs on several machines', async () => {
+  expect(await usualSets([policy])).toEqual(["dense", "replicas", "leaders"]);
   expect(await usualSets([systemWith("single", "", 1)])).toEqual(["dense"]);
 });
 

@@ -102,7 +102,7 @@ test("the notes list the schema keywords that are ignored or not checked", async
   const paths = `{ "/a": { get: { responses: { 200: { content: { "application/json": { schema: ${schema} } } } } } } }`;
   const system = systemWith(`openapi({ openapi: "3.0.3", text: { format: "uuid" }, paths: ${paths} })`);
   expect((await drawn(system, "calm")).options.system.notes?.join("\n")).toMatch(
-    /ignored beside a \$ref.*: minLength\n.*not checked in responses: format\n/,
+    /ignored beside a \$ref.*: minLength\n.*not checked in responses: format$/m,
   );
 });
 
