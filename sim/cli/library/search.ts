@@ -31,7 +31,7 @@ type Usual<Options extends { readonly registry: Registry }> = Omit<Options, "reg
  */
 export async function explain(
   plan: Plan | Loaded<Plan>,
-  options?: Usual<ExplainOptions>,
+  options?: Usual<Omit<ExplainOptions, "skipsReruns">>,
 ): Promise<FailureExplanation | null> {
   const choice = optionsGiven("explain", options, {
     harness: true,
