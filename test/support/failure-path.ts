@@ -151,7 +151,7 @@ export async function followFailurePath(combination: Combination, hasPages = tru
   const found = await step([...run, ...(hasPages ? ["--html"] : [])], 1);
   const saved = readdirSync(pathOf("reports")).find((name) => /^path-.*-1\.plan\.json$/.test(name));
   const original = `reports/${saved}`;
-  expect.soft(found).toMatch(/check your fix:\s+npx cache-sim verify/);
+  expect.soft(found).toMatch(/:\n  npx cache-sim (?:replay|shrink|verify)\b.*\n$/);
   expectPage(original.replace(".plan.json", ".html"));
   const printed = /npx cache-sim (replay .*)$/m.exec(found)?.[1] ?? "replay";
   await step(printed.replaceAll("'", "").split(" "), 1);
