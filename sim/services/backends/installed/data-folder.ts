@@ -20,7 +20,7 @@ const UNCHANGED_S = 1_000_000_000;
 
 export interface Snapshot {
   readonly path: string;
-  /** The entries of the folder; null stands for a file. */
+  /** Maps each name in the folder to the snapshot of that subfolder, or to null if it names a file. */
   readonly listing: ReadonlyMap<string, Snapshot | null>;
 }
 
