@@ -71,6 +71,10 @@ export interface Observation {
 export const answersOf = ({ answers }: Observation): TrialResponse[] =>
   answers.flatMap((answer) => answer ?? []);
 
+/** The tables that any of the runs changed. */
+export const tablesIn = (runs: readonly Observation[]): Set<string> =>
+  new Set(runs.flatMap(({ effects }) => effects.map(({ table }) => table)));
+
 export const hasHung = ({ isTimedOut }: TrialResponse): boolean => isTimedOut === true;
 
 export const hasFailed = ({ status }: TrialResponse): boolean => status === 0 || status >= 500;

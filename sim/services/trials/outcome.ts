@@ -126,18 +126,17 @@ export class Variation {
   /** @param second another run of the same order, at another time and with other random values */
   learn(first: Observation, second: Observation): void {
     while (this.learnKeys(first, second));
-    const [a, b] = [first, second].map(
-      (run) =>
-        new Set(
-          partsOf(run)
-            .flatMap(([value, root]) => leavesOf(value, root, this.isRandomKey))
-            .map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
-        ),
-    ) as [Set<string>, Set<string>];
+    const [a, b] = [this.leavesIn(partsOf(first)), this.leavesIn(partsOf(second))];
     for (const leaf of [...a, ...b]) {
       if (a.has(leaf) && b.has(leaf)) this.stable.add(leaf);
       else this.volatile.add(pathOf(leaf));
     }
+  }
+
+  /** Each path and value in the data, in the form that `stable` holds. */
+  private leavesIn(parts: ReturnType<typeof partsOf>): Set<string> {
+    const leaves = parts.flatMap(([value, root]) => leavesOf(value, root, this.isRandomKey));
+    return new Set(leaves.map(([path, value]) => `${path}\n${JSON.stringify(value)}`));
   }
 
   /** @returns whether it found a new object with random keys, in which case more may be nested below it */
@@ -177,11 +176,8 @@ export class Variation {
   outcomeOf(observation: Observation, isRandom?: IsRandom): Outcome {
     const effects = this.stateIn(observation);
     const removed = effects.filter(({ count }) => count < 0);
-    const known = new Set(
-      [...removed.map(({ row }) => row), ...answersOf(observation).map(({ input }) => input)].flatMap(
-        valuesIn,
-      ),
-    );
+    const inputs = answersOf(observation).map(({ input }) => input);
+    const known = new Set(valuesIn([removed.map(({ row }) => row), inputs]));
     /** Maps each new id to a placeholder derived from its row's content. */
     const names = new Map<string, string>();
     const fieldsIn = (value: unknown, root: string, key: string, own: readonly string[] = []): Fields => {
@@ -206,11 +202,7 @@ export class Variation {
       }
       return new Map([...fields].map(([name, values]) => [name, values.sort().join(", ")]));
     };
-    const old = new Set(
-      removed
-        .flatMap(({ table, row }) => leavesOf(row, table, this.isRandomKey))
-        .map(([path, value]) => `${path}\n${JSON.stringify(value)}`),
-    );
+    const old = this.leavesIn(removed.map(({ row, table }) => [row, table] as const));
     /** The key field of a new row, if the database or the program generated its value. */
     const idsOf = ({ table, row, keyFields }: Effect): string[] =>
       (keyFields.length === 1 ? keyFields : []).filter((name) => {
@@ -218,13 +210,10 @@ export class Variation {
         if (known.has(key) && isDistinctive(key)) return false;
         return (typeof key !== "object" && COUNTED.test(String(key))) || this.varies(`${table}.${name}`, key);
       });
-    const newFields = (effect: Effect): Fields =>
-      fieldsIn(
-        effect.row,
-        effect.table,
-        "",
-        idsOf(effect).map((name) => `${effect.table}.${name}`),
-      );
+    const newFields = (effect: Effect): Fields => {
+      const idPaths = idsOf(effect).map((name) => `${effect.table}.${name}`);
+      return fieldsIn(effect.row, effect.table, "", idPaths);
+    };
 
     const inserts = insertsIn(effects);
     const contents = inserts.map((effect) => textOf(newFields(effect)));

@@ -2,7 +2,7 @@
 import { CLIENTS } from "../../../engine/contract/program-steps.ts";
 import { causeText } from "../../../campaign/trials/trial-cause.ts";
 import { patternOf } from "../../stores/store.ts";
-import { answersOf } from "../observation.ts";
+import { answersOf, tablesIn } from "../observation.ts";
 import { lastNameOf } from "../outcome.ts";
 import { pairName } from "../settings.ts";
 import type { Wording } from "../trial-context.ts";
@@ -16,9 +16,7 @@ export const pairNameOf = ({ race }: Suspect, { labelOf }: Wording): string =>
 
 export function causeOf(suspect: Suspect, wording: Wording): string {
   const { verdict, race, controls } = suspect;
-  const tables = new Set(
-    [race, ...controls.orders].flatMap(({ observation }) => observation.effects.map(({ table }) => table)),
-  );
+  const tables = tablesIn([race, ...controls.orders].map((each) => each.observation));
   // Whether `table` really names a read request. In-memory state has no table, so it is named after the read that shows it.
   const isRead = (table: string): boolean =>
     ("read" in verdict || !tables.has(table)) &&

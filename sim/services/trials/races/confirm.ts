@@ -1,5 +1,5 @@
 /** Confirms a suspected race on a freshly started system, because rolling back stored state does not reset memory. */
-import { inSequence, type Observation, type Order, statusesOf } from "../observation.ts";
+import { inSequence, statusesOf, tablesIn, type Observation, type Order } from "../observation.ts";
 import { textOf } from "../outcome.ts";
 import type { TrialContext } from "../trial-context.ts";
 import type { PairJudge } from "./pair-judge.ts";
@@ -35,9 +35,7 @@ export async function confirm(
   if (!fromBoot.isAsOrdered) return NOT_REPEATED;
   const { order } = nominated;
   // Compare only the pair's own tables, since periodic jobs write to others during the long wait.
-  const tables = new Set(
-    [nominated, ...runs.sequences.values()].flatMap(({ effects }) => effects.map(({ table }) => table)),
-  );
+  const tables = tablesIn([nominated, ...runs.sequences.values()]);
   const ofPair = (seen: Observation): Observation => ({
     ...seen,
     effects: seen.effects.filter(({ table }) => tables.has(table)),

@@ -2,7 +2,7 @@
 import { shortened } from "../../../engine/text/shortened.ts";
 import { jsonOf } from "../../workloads/openapi/json.ts";
 import { asSent } from "../aliases.ts";
-import { type Observation, type TrialResponse, answersOf, sentCallOf } from "../observation.ts";
+import { answersOf, sentCallOf, tablesIn, type Observation, type TrialResponse } from "../observation.ts";
 import { VALUE_LENGTH_MAX, withoutSharedItems } from "../steps.ts";
 import type { Wording } from "../trial-context.ts";
 import { type Difference, differencesOf, placeOf } from "./differences.ts";
@@ -28,9 +28,7 @@ export function harmOf(suspect: Suspect, { labelOf, secrets }: Wording): string[
   const value = (text: string): string => shortened(inFull(text), VALUE_LENGTH_MAX);
   const data = (each: unknown): string =>
     shortened(inFull(JSON.stringify(secrets.hideIn(asSent(each, observation.aliases)))), BODY_LENGTH_MAX);
-  const tables = new Set(
-    [race, ...controls.orders].flatMap((each) => each.observation.effects.map(({ table }) => table)),
-  );
+  const tables = tablesIn([race, ...controls.orders].map((each) => each.observation));
 
   function sentence(whole: Difference): string {
     const { key, field, got, expected } = withoutSharedItems(whole);

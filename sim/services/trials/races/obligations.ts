@@ -65,6 +65,9 @@ function showsStageEarly(of: Candidate, row: TouchedRow, other: Candidate): bool
   return at < 0 ? of.rows.size > 1 : later.some((call) => conflictsWith(call, other));
 }
 
+export const accountsOf = ({ source, request }: Surveyed): string[] =>
+  source.session?.accountsOf(request.f) ?? [];
+
 export const racersOf = ({ candidates }: ListedPair): [Candidate, Candidate] =>
   candidates.slice(0, 2) as [Candidate, Candidate];
 
@@ -176,8 +179,6 @@ class Rivals {
   /** A transfer changes two accounts. If the recording sent `other` for only one of them, this also sends it for the second. */
   async forOtherAccount(other: Surveyed): Promise<string | undefined> {
     const { of, row, survey } = this;
-    const accountsOf = ({ source, request }: Surveyed): string[] =>
-      source.session?.accountsOf(request.f) ?? [];
     const changesOtherRow = ({ rows }: Surveyed): boolean =>
       [...rows.values()].some(
         ({ name, effect, isNew }) =>

@@ -10,7 +10,7 @@ interface OneSidedLock {
   readonly read: Call;
 }
 
-const tablesOf = ({ access }: Call): string[] => [...access.reads, ...access.writes];
+export const tablesOf = ({ access }: Call): string[] => [...access.reads, ...access.writes];
 
 /** Whether the call locks the table. An advisory lock names no table and always counts. A row lock counts only in a transaction. */
 function locks(call: Call, table: string): boolean {

@@ -6,7 +6,7 @@ import { answersOf, hasFailed, holdKindOf, type Observation } from "../observati
 import { patternOf } from "../orders.ts";
 import { leavesOf } from "../outcome.ts";
 import { inOrder, STEPS_MAX, uncutSummaryOf } from "../steps.ts";
-import { oneSidedLock } from "./one-sided-lock.ts";
+import { oneSidedLock, tablesOf } from "./one-sided-lock.ts";
 import type { Suspect } from "./verdict.ts";
 
 const OBJECT_ID = /\{"\$oid":"[\da-f]{20}([\da-f]{4})"\}/g;
@@ -112,15 +112,11 @@ export function chosenCalls(observation: Observation, all: readonly Call[]): Cal
   const decoded = own.filter(({ protocol }) => protocol !== "tcp");
   const made = decoded.length > 0 ? decoded : own;
   // If many copies of a request were sent at once, show the calls of just one that failed.
-  const failed = new Set(
-    answersOf(observation)
-      .filter(hasFailed)
-      .map(({ operation }) => operation),
-  );
-  const { activity: example } = made.find(({ activity }) => failed.has(activity)) ?? {};
+  const failed = answersOf(observation).filter(hasFailed);
+  const { activity: example } =
+    made.find(({ activity }) => failed.some(({ operation }) => operation === activity)) ?? {};
   const calls =
     observation.order.kind === "burst" ? made.filter(({ activity }) => activity === example) : made;
-  const tablesOf = ({ access }: Call): readonly string[] => [...access.reads, ...access.writes];
   const written = (client: string): string[] =>
     calls.filter(({ activity }) => !activity.startsWith(client)).flatMap(({ access }) => access.writes);
   const isShared = (call: Call): boolean =>

@@ -7,7 +7,7 @@ import { namesIn, patternOf, type Profile, profileOf, touches } from "../orders.
 import type { Survey } from "../survey.ts";
 import type { Candidate, Surveyed } from "../surveyed.ts";
 import { wordsIn } from "../touched-rows.ts";
-import { type Obligation, racersOf, type RivalOptions } from "./obligations.ts";
+import { accountsOf, racersOf, type Obligation, type RivalOptions } from "./obligations.ts";
 import { bodyFieldsOf, otherValue, withFields, withOverlappingTimes } from "./stored-fields.ts";
 
 /** The maximum number of competing requests of each kind to try for one read. */
@@ -57,7 +57,6 @@ async function readsOtherRows(reads: Reads): Promise<boolean> {
 /** Finds a competitor that writes another row, as when two administrators leave a team or two users like each other. */
 async function forOtherRows(reads: Reads): Promise<Found> {
   const { survey, of, table, pairs } = reads;
-  const accountsOf = ({ source, request }: Surveyed) => source.session?.accountsOf(request.f) ?? [];
   const senders = of.isOnlyForRaces ? [] : [of, ...survey.operations].map(accountsOf);
   for (const sender of senders[0]?.length ? [...new Set(senders.flat())].slice(1, 1 + RIVALS_MAX) : []) {
     const rival = await survey.variant(of, { sender });
