@@ -3,13 +3,14 @@ import type { PlanOperation } from "../../engine/contract/plan.ts";
 import { pushTo } from "../../engine/kernel/collections.ts";
 import { isReplayed } from "../workloads/request-source.ts";
 import {
-  type TrialResponse,
+  answersOf,
+  backendCallsOf,
   holdKindOf,
   inSequence,
-  type Observation,
   sentCallsIn,
   statusesOf,
-  backendCallsOf,
+  type Observation,
+  type TrialResponse,
 } from "./observation.ts";
 import { profileOf } from "./orders.ts";
 import { lastNameOf, textOf, Variation } from "./outcome.ts";
@@ -201,14 +202,10 @@ export class AfterEffects {
     return this.runner.enter(before);
   }
 
-  private isRemembered(requests: readonly (PlanOperation | undefined)[]): boolean {
-    return requests.some((request) =>
-      this.operations.some(
-        (each) =>
-          each.isRemembered &&
-          request !== undefined &&
-          [request.f, each.source.repeats?.get(request.f)?.first].includes(each.request.f),
-      ),
+  private isRemembered(requests: readonly PlanOperation[]): boolean {
+    const remembered = this.operations.filter(({ isRemembered }) => isRemembered);
+    return requests.some(({ f }) =>
+      remembered.some(({ source, request }) => [f, source.repeats?.get(f)?.first].includes(request.f)),
     );
   }
 
@@ -220,12 +217,8 @@ export class AfterEffects {
   ) {
     const trial = { requests, order: inSequence(...requests.keys()), reads, settleMs, endsAtRefusal };
     const seen = await this.runner.observe(trial);
-    if (
-      this.isRemembered(
-        seen.answers.map((answer) => (answer?.isAccepted === true ? answer.request : undefined)),
-      )
-    )
-      this.runner.requireEmptyMemory();
+    const accepted = answersOf(seen).filter(({ isAccepted }) => isAccepted);
+    if (this.isRemembered(accepted.map(({ request }) => request))) this.runner.requireEmptyMemory();
     return seen;
   }
 }

@@ -87,14 +87,8 @@ export async function findPairs(site: Site, options: CatalogOptions): Promise<Tr
   const races = listsRaces
     ? await listRaces(survey, ofRaces, options)
     : { pairs: [], firstCount: 0, isFirstStage: false, obligations: [], unfinished: [] };
-  const listing = {
-    ...options,
-    runner,
-    system,
-    leftOut,
-    races,
-    uncaptured: await runner.effects.uncaptured(),
-  };
+  const uncaptured = await runner.effects.uncaptured();
+  const listing = { ...options, runner, system, leftOut, races, uncaptured };
 
   const faults = [
     ...places.filter((place) => !operationsOf(place).map(labelOf).some(isMessage)),

@@ -55,12 +55,8 @@ export async function findLimits(
   let hasUntested = false;
   // A request without an amount, or with a capped one, needs many repeats to use up a quota or a balance.
   for (const [change, trends] of groupBy(leads, (lead) => lead.change)) {
-    const { limit, seen } = await repeatUntilRejected(
-      survey,
-      of,
-      change,
-      Math.max(...trends.map(repeatsFor)),
-    );
+    const repeatsMax = Math.max(...trends.map(repeatsFor));
+    const { limit, seen } = await repeatUntilRejected(survey, of, change, repeatsMax);
     if (limit !== null) return { reached: [limit], hasUntested: false };
     const { length } = answersOf(seen);
     hasUntested ||= trends.some(
@@ -189,10 +185,8 @@ async function largestAcceptedPower(
   // Stop here if the work grows with the amount, as with one row per ticket, since a huge amount would never finish.
   if (second.calls.length > 2 * first.calls.length || dataIn(second).length > 2 * dataIn(first).length)
     return lowest + 1;
-  let [accepted, rejected] = [
-    lowest + 1,
-    Math.max(lowest + UNSEEN_POWERS, powerAbove(largestNumberSeen(survey, of)) + 1),
-  ];
+  let accepted = lowest + 1;
+  let rejected = Math.max(lowest + UNSEEN_POWERS, powerAbove(largestNumberSeen(survey, of)) + 1);
   let rejection = await send(rejected);
   if (isAccepted(rejection)) return rejection;
   while (rejected - accepted > 1) {

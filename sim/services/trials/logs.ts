@@ -83,10 +83,8 @@ function reasonOf(
 ): Log["reason"] | null {
   const changes = own.map(changesIn);
   if (changes.some(({ deletions }) => deletions.length > 0)) return null;
-  const [inserts, updates] = [
-    changes.flatMap((each) => each.inserts),
-    changes.flatMap((each) => each.updates),
-  ];
+  const inserts = changes.flatMap((each) => each.inserts);
+  const updates = changes.flatMap((each) => each.updates);
   const isCounter = updates.every(isCount) && inserts.every(isFirstCount);
   if (!isCounter && !updates.every(isAppend)) return null;
   if (writers.length > WRITERS_MAX) return "log";

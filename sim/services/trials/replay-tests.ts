@@ -23,14 +23,13 @@ const answerText = ({ status, isAccepted }: Pick<TrialResponse, "status" | "isAc
 function judged(request: TestRequest, { answers, calls, effects, crash }: Observation): Replayed {
   const answer = answers[0] as TrialResponse;
   if (crash !== null) return { cause: "the replay ends the program", detail: crash };
-  if (answerText(answer) !== answerText(request))
+  if (answerText(answer) !== answerText(request)) {
+    const body = typeof answer.body === "string" ? answer.body : JSON.stringify(answer.body);
     return {
       cause: `the test got ${answerText(request)} and the replay ${answerText(answer)}`,
-      detail: (typeof answer.body === "string" ? answer.body : JSON.stringify(answer.body)).replaceAll(
-        /\s+/g,
-        " ",
-      ),
+      detail: body.replaceAll(/\s+/g, " "),
     };
+  }
   const made = calls.filter(isBackendCall).map(signatureOf);
   // Also include the changed tables, since SQLite and file accesses do not appear as calls.
   const changed = effects.map(({ table, count }) => `${table} ${Math.sign(count)}`);

@@ -66,10 +66,8 @@ export class Requester {
     await this.until(() => open.every((each) => each?.sent.ended !== null));
     answered?.();
     const fromUs = Math.min(site.nowUs(), ...open.map((each) => each?.callUs ?? Infinity));
-    await this.untilQuiet(
-      open.map((each) => each?.operation),
-      fromUs,
-    );
+    const operations = open.map((each) => each?.operation);
+    await this.untilQuiet(operations, fromUs);
     if (settleMs > 0) await site.driver.wait(settleMs);
     return open.map((each) => each && answerOf(each, this.refusals));
   }

@@ -206,12 +206,8 @@ export class Survey {
   }
 
   private stores({ seen }: Candidate): boolean {
-    const reads = this.operations.filter(({ isRead }) => isRead);
-    return storesMoreThan(
-      reads.map((read) => read.seen),
-      seen,
-      this.isIgnored,
-    );
+    const ofReads = this.operations.filter(({ isRead }) => isRead).map((read) => read.seen);
+    return storesMoreThan(ofReads, seen, this.isIgnored);
   }
 
   /** Sends a variant of an operation, and returns null if it is rejected. The result's `before` may have extra requests. */

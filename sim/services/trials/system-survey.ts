@@ -64,10 +64,8 @@ export class SystemSurvey {
         const { answer, effects } = await runner.keep(request);
         if (!answer.isAccepted && source.needsSetup === true)
           throw new NotReadyError(`races.setup: ${request.f} was refused: ${refusalText(answer)}`);
-        this.tablesOfSetup.set(
-          request,
-          effects.map(({ table }) => table.toLowerCase()),
-        );
+        const tables = effects.map(({ table }) => table.toLowerCase());
+        this.tablesOfSetup.set(request, tables);
         return answer.isAccepted ? { id: request.id, output: answer.output } : null;
       });
       this.userCount = Math.max(this.userCount, count);
@@ -88,10 +86,8 @@ export class SystemSurvey {
     const { operations, overLimit } = withRepeats(taken);
     this.overLimit = { operations: all.slice(taken.length).map(([, f]) => f), repeats: overLimit };
     this.rejected = [...(await survey.survey(choose?.(operations, survey) ?? operations, this.userCount))];
-    const [why] = noteOf(
-      "no request was accepted",
-      this.rejectionsWhere((f) => !this.isRepeat(f)),
-    );
+    const rejections = this.rejectionsWhere((f) => !this.isRepeat(f));
+    const [why] = noteOf("no request was accepted", rejections);
     if (why !== undefined && survey.operations.every(({ isOnlyForRaces }) => isOnlyForRaces))
       throw new NotReadyError(`${why}${runner.site.troubles()}`);
     // Keep the setup's data across restarts only if some request leaves state in memory, which forces a restart for each test.

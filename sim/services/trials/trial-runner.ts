@@ -326,10 +326,8 @@ export class TrialRunner {
     const { warmsUpWith } = trial;
     if (warmsUpWith !== undefined) {
       const machines = [0, Number(trial.isApart === true)];
-      await this.requester.answersTo(
-        machines.map((machine) => this.requester.send(warmsUpWith, "reader", machine)),
-        0,
-      );
+      const warmUps = machines.map((machine) => this.requester.send(warmsUpWith, "reader", machine));
+      await this.requester.answersTo(warmUps, 0);
     }
     const [fromUs, endingCount] = [site.nowUs(), site.endings().length];
     const printed: string[] = [];

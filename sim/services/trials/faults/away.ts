@@ -31,10 +31,8 @@ const machinesWhere = (site: Site, test: (machine: string) => boolean): string[]
 /** Lists one outage test for each store that a program calls during startup, before the first client request. */
 export function listAway(site: Site, { operations }: Survey): ListedPair[] {
   const { all } = site.calls;
-  const early = all.slice(
-    0,
-    all.findIndex(({ from }) => site.roleOf(from) === "clients"),
-  );
+  const firstRequestAt = all.findIndex(({ from }) => site.roleOf(from) === "clients");
+  const early = all.slice(0, firstRequestAt);
   const called = early.filter(
     ({ from, to }) => site.roleOf(from) === "program" && site.roleOf(to) === "store",
   );
@@ -111,10 +109,8 @@ class AwayTrials {
     const { length } = site.endings();
     while (site.nowUs() < backUs) {
       for (const machine of running) {
-        const exits = site
-          .endings()
-          .slice(length)
-          .filter((each) => each.machine === machine);
+        const endings = site.endings().slice(length);
+        const exits = endings.filter((each) => each.machine === machine);
         const isCrashLoop = exits.length >= EXITS_MAX || site.crashedWorkersOn(machine) >= WORKER_CRASHES_MAX;
         if (!isControl && !isCrashLoop) continue;
         running.delete(machine);

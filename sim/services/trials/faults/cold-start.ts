@@ -46,13 +46,8 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
     JSON.stringify([call.activity, call.to, call.request.isHousekeeping === true]),
   );
   const places = [...groups.values()].flatMap((group) => {
-    const [
-      {
-        activity,
-        to,
-        request: { isHousekeeping },
-      },
-    ] = group;
+    const [{ activity, to, request }] = group;
+    const { isHousekeeping } = request;
     const sent = requests.find((each) => each.activity === activity);
     if (sent === undefined) return [];
     const next = requests
@@ -74,12 +69,8 @@ export function listColdStarts(site: Site, { operations }: Survey): ListedPair[]
     const chosen = new Set([...once.slice(0, 1), ...(isHousekeeping === true ? [] : once.slice(-1))]);
     return [...chosen].map((call) => {
       const fault = { kind: "cold", backend: backendOf(call), call: call.request.kind } as const;
-      return listedPair(
-        { before: of.before, requests: [of.request], reads: [] },
-        { settleMs: of.settleMs, fault },
-        1,
-        [of],
-      );
+      const toSend = { before: of.before, requests: [of.request], reads: [] } as const;
+      return listedPair(toSend, { settleMs: of.settleMs, fault }, 1, [of]);
     });
   });
   return places.slice(0, PLACES_MAX);
@@ -119,13 +110,8 @@ async function afterColdStart(
   stop();
   await runner.idle(recoveryMs);
   // Restart a program that has exited. Exiting is a valid way to recover, even if nothing is configured to restart it.
-  if (
-    site
-      .endings()
-      .slice(endingCount)
-      .some(({ machine }) => !site.isUp(machine))
-  )
-    await restart();
+  const endings = site.endings().slice(endingCount);
+  if (endings.some(({ machine }) => !site.isUp(machine))) await restart();
   const first = await probe();
   // Probe again if the first probe fails, since a program may notice only through a request that it must reinitialize.
   const probes = first[0]?.answer.isAccepted === true ? first : await probe();

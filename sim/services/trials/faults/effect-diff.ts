@@ -212,10 +212,8 @@ export function readDifference(
     const index = control.observation.reads.findIndex(({ request }) => request.id === read.request.id);
     const usual = control.observation.reads[index];
     if (usual === undefined || isTurnedAway(read) || isTurnedAway(usual)) continue;
-    const [own, other] = [outcome.reads[at], control.reads[index]].map((each) => contentOf(each ?? null)) as [
-      Fields,
-      Fields,
-    ];
+    const own = contentOf(outcome.reads[at] ?? null) as Fields;
+    const other = contentOf(control.reads[index] ?? null) as Fields;
     const field = [...own.keys(), ...other.keys()].find(
       (name) => own.get(name) !== other.get(name) && !ignored.has(lastNameOf(name)),
     );

@@ -20,6 +20,7 @@ import { DAMAGES } from "./rules.ts";
 function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wording: Wording) {
   const { verdict } = suspect;
   const cause = causeOf(suspect, name);
+  const protocols = calls.map(({ protocol }) => protocol);
   return {
     cause,
     invariant: checkOf(verdict),
@@ -34,10 +35,7 @@ function sharedParts(suspect: Suspect, name: string, calls: readonly Call[], wor
           ]
         : []),
     ],
-    repairs: repairOf(
-      kindOf(verdict),
-      calls.map(({ protocol }) => protocol),
-    ),
+    repairs: repairOf(kindOf(verdict), protocols),
     accept: settingText("partialFailures", cause),
   };
 }

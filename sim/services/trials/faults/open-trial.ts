@@ -106,10 +106,8 @@ export class OpenTrial {
   /** Waits for the requests' backend calls to end, then for `ms`, and then until the service is listening. */
   async settle(ms: number): Promise<void> {
     const { site, requester } = this.runner;
-    await requester.untilQuiet(
-      this.answers.map(({ operation }) => operation),
-      this.fromUs,
-    );
+    const operations = this.answers.map(({ operation }) => operation);
+    await requester.untilQuiet(operations, this.fromUs);
     await site.driver.wait(ms);
     if (!site.isListening()) await this.runner.untilUp(() => this.crash !== null);
   }

@@ -68,8 +68,7 @@ export async function tryStart(context: TrialContext, { requests }: TrialPair): 
   const faults = [
     { request: "(replicas)", fault: START, held: orderCount - failed, warned: 0, failed },
   ] as const;
-  const found = failure;
-  const suspect = found && { warning: undefined, describe: () => findingOf(found, context) };
+  const suspect = failure && { warning: undefined, describe: () => findingOf(failure, context) };
   return { orderCount, faults, cause: START, suspect };
 }
 

@@ -56,10 +56,8 @@ export function chosenCalls(
       call === target || call === looks[0] || isEffect(call) || isEnd(call) || call.answer?.isError === true,
   );
   const chosen = own.length <= STEPS_MAX || (attempt.fault === null && writes.length === 0) ? own : writes;
-  const from = Math.max(
-    0,
-    Math.min(chosen.indexOf(target as Call) - STEPS_MAX / 2, chosen.length - STEPS_MAX),
-  );
+  const centered = chosen.indexOf(target as Call) - STEPS_MAX / 2;
+  const from = Math.max(0, Math.min(centered, chosen.length - STEPS_MAX));
   const shown = chosen.slice(from, from + STEPS_MAX);
   // Sort a client's request by the time of its response, so that it is listed after the backend calls that it waited for.
   const orderOf = (call: Call): number =>

@@ -125,10 +125,8 @@ export async function listJobs(
       ...writers.map(({ before, request }) => [...before, request]),
     ];
     const runs: Run[] = [];
-    for (const before of [...new Map(all.map((state) => [idsOf(state).join(), state])).values()].slice(
-      0,
-      STATES_MAX,
-    )) {
+    const states = new Map(all.map((state) => [idsOf(state).join(), state]));
+    for (const before of [...states.values()].slice(0, STATES_MAX)) {
       const run = await findRun(runner, found, before, isIgnored);
       if (run !== null) runs.push(run);
     }

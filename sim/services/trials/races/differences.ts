@@ -115,11 +115,8 @@ export function differencesOfNewRows(race: Outcome, orders: readonly Outcome[]):
         all.flatMap(([each, value]) => (each === name ? value : []));
       return new Map(all.map(([name]) => [name, valuesOf(name).sort().join(", ")]));
     }
-    return fieldDifferences(fieldsIn(race), orders.map(fieldsIn)).map((each) => ({
-      table,
-      key: "",
-      ...each,
-    }));
+    const differences = fieldDifferences(fieldsIn(race), orders.map(fieldsIn));
+    return differences.map((each) => ({ table, key: "", ...each }));
   });
 }
 

@@ -2,7 +2,6 @@
  * Finds the fields in which a service records how long a request took. A race pauses a request, so such a field differs from
  * every sequential order, although nothing is wrong. The experiment is to pause for longer, and see which numbers grow with it.
  */
-import { groupBy } from "../../../engine/kernel/collections.ts";
 import { answersOf, type Observation, type Order } from "../observation.ts";
 import { leavesOf, partsOf } from "../outcome.ts";
 
@@ -22,13 +21,9 @@ function largestNumbers(seen: Observation): Map<string, number> {
   const numbers = partsOf(written)
     .flatMap(([value, root]) => leavesOf(value, root))
     .filter(([, value]) => /^\d+(?:\.\d+)?$/.test(String(value)));
-  const byPath = [...groupBy(numbers, ([path]) => path)];
-  return new Map(
-    byPath.map(([path, leaves]) => [
-      path,
-      leaves.reduce((most, [, value]) => Math.max(most, Number(value)), 0),
-    ]),
-  );
+  const largest = new Map<string, number>();
+  for (const [path, value] of numbers) largest.set(path, Math.max(largest.get(path) ?? 0, Number(value)));
+  return largest;
 }
 
 /**

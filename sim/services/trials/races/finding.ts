@@ -68,6 +68,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
       : `, or { ignore: [${JSON.stringify(difference.table)}] } for the whole ${difference.table.endsWith("/") ? "folder" : "table"}`;
   const shown = chosenCalls(observation, calls);
   const fields = differencesIn(suspect).flatMap(({ field }) => field || []);
+  const abbreviated = shown.map((call) => inShort(call, fields));
   const waiting = verdict.kind === "hang" ? waitingLinesIn(observation) : [];
   const cause = causeOf(suspect, wording);
   const source = waiting.at(-1) ?? blamedCall(calls, shown, suspect)?.source;
@@ -81,12 +82,7 @@ export function findingOf(suspect: Suspect, wording: TrialContext): TrialFinding
     evidence: evidenceOf(observation, (table) => !wording.isIgnored(table), shown),
     summary: summaryOf(suspect, nameOf),
     source: source ?? onDisk,
-    steps: withoutMiddle(
-      stepLines(
-        shown.map((call) => inShort(call, fields)),
-        ({ activity }) => activity.charAt(0),
-      ),
-    ),
+    steps: withoutMiddle(stepLines(abbreviated, ({ activity }) => activity.charAt(0))),
     notes: [
       ...(verdict.kind === "hang" ? openTransactionsIn(observation) : []),
       ...harmOf(suspect, wording),

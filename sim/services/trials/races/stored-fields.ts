@@ -106,12 +106,8 @@ export async function findRival(
   const variants = mayOverwrite(of) ? withOtherFields(of, "rival") : [];
   const after = [...of.before, of.request];
   if (variants.length === 0 || (await survey.variant(of, {}, after)) !== null) return null;
-  if (
-    paired !== null &&
-    paired.request !== of.request &&
-    (await survey.variant(of, paired.choice, after)) === null
-  )
-    return null;
+  const hasOtherRequest = paired !== null && paired.request !== of.request;
+  if (hasOtherRequest && (await survey.variant(of, paired.choice, after)) === null) return null;
   for (const variant of variants) {
     const rival = await survey.variant(variant, {});
     if (rival !== null && (await survey.variant(variant, {}, after)) === null) return rival;

@@ -53,13 +53,8 @@ export function repeatedInAnswers(race: Outcome, orders: readonly Outcome[]): Re
   if (a === undefined || b === undefined || answers[0]?.request.f !== answers[1]?.request.f) return null;
   const inserts = insertsIn(race.observation.effects).map(({ row }) => leavesOf(row));
   for (const [path, value] of a) {
-    if (
-      b.get(path) !== value ||
-      path.includes("[]") ||
-      isTime(value) ||
-      !(typeof value === "string" || typeof value === "number")
-    )
-      continue;
+    const isScalar = typeof value === "string" || typeof value === "number";
+    if (!isScalar || b.get(path) !== value || path.includes("[]") || isTime(value)) continue;
     const isDistinct = orders
       .map(valuesOf)
       .every(([x, y]) => x?.has(path) === true && y?.has(path) === true && x.get(path) !== y.get(path));
@@ -90,12 +85,8 @@ export function repeatedInColumn(race: Outcome, orders: readonly Outcome[]): Rep
   for (const { table, after } of race.rows) {
     for (const [field, value] of after ?? []) {
       const values = written(race, table, field);
-      if (
-        PLACEHOLDER.test(value) ||
-        field.includes("[]") ||
-        values.filter((each) => each === value).length < 2
-      )
-        continue;
+      const isRepeated = values.filter((each) => each === value).length > 1;
+      if (!isRepeated || PLACEHOLDER.test(value) || field.includes("[]")) continue;
       const isKeptDistinct = orders
         .map((order) => written(order, table, field))
         .every(

@@ -17,10 +17,8 @@ export function variablesOf(
 ): (Variable & { readonly file: string })[] {
   return [...lines].flatMap(([file, ran]) => {
     try {
-      return variablesIn(file, readFileSync(resolve(commandFolder(), file), "utf8"), ran).map((each) => ({
-        ...each,
-        file,
-      }));
+      const text = readFileSync(resolve(commandFolder(), file), "utf8");
+      return variablesIn(file, text, ran).map((each) => ({ ...each, file }));
     } catch {
       // The file exists only on a simulated disk, or is in another language.
       return [];

@@ -80,9 +80,8 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
   runner.requester.outputs.delete(LATEST);
   for (const [at, { request, instance }] of script.writes.entries()) {
     const own = at === script.main ? readings : [];
-    for (const { request: read, before } of own.filter(
-      (each) => !referencesOf(each.request).includes(LATEST),
-    ))
+    const ofExisting = own.filter((each) => !referencesOf(each.request).includes(LATEST));
+    for (const { request: read, before } of ofExisting)
       for (const each of size === "one" ? [0] : [0, 1]) before.push(await cluster.read(read, each));
     const write = await cluster.write(request, instance, script.settleMs);
     writes.push(write);
@@ -96,16 +95,8 @@ export async function play(context: ScaleOutContext, script: Script, size: Size)
   }
   if (script.restarts === true) runner.requireRestart();
   const reads = readings.flatMap(({ after }) => after);
-  return {
-    writes,
-    readings,
-    ...counted(
-      context,
-      writes,
-      reads,
-      writes.flatMap(({ effects }) => effects),
-    ),
-  };
+  const effects = writes.flatMap((write) => write.effects);
+  return { writes, readings, ...counted(context, writes, reads, effects) };
 }
 
 /** Whether the effect is on shared state. Local disks do not count, since each instance may keep its own log or copy there. */

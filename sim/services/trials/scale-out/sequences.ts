@@ -89,10 +89,7 @@ export function listSequences(
   if (ofTests !== undefined) return writes.map(repeated);
   const others = operations.filter((each) => !isPlainRead(each));
   return [
-    ...operations
-      .filter(isPlainRead)
-      .slice(0, 1)
-      .map((of) => listedSequence("request", [of], { reads: readsIn(of.before) })),
+    ...reads.slice(0, 1).map((of) => listedSequence("request", [of], { reads: readsIn(of.before) })),
     ...others.map(repeated),
     ...others.flatMap(amongOthers),
     ...beforeJobs(keeping),

@@ -78,16 +78,10 @@ function differencesByCause(
   one: Played,
   all: Played,
 ): Map<string, Difference[]> {
-  const found = differencesOf(
-    one,
-    all,
-    script.main,
-    (write) => (script.writes[write] as ScaleOutStep).instance,
-  );
-  return groupBy(
-    found.filter((each) => !("table" in each && isIgnored(each.table))),
-    causeOf,
-  );
+  const instanceOf = (write: number): number => (script.writes[write] as ScaleOutStep).instance;
+  const found = differencesOf(one, all, script.main, instanceOf);
+  const compared = found.filter((each) => !("table" in each && isIgnored(each.table)));
+  return groupBy(compared, causeOf);
 }
 
 /** Reruns the same requests on a single instance, so that random variation is not mistaken for a difference. */
@@ -106,13 +100,9 @@ async function confirm(
     before: script.before,
     onlyReads: onlyReads(script),
   };
+  const one = await play(context, script, "one");
   let result = HELD;
-  for (const [cause, [difference]] of differencesByCause(
-    context,
-    script,
-    await play(context, script, "one"),
-    all,
-  )) {
+  for (const [cause, [difference]] of differencesByCause(context, script, one, all)) {
     if (difference === undefined || !causes.includes(cause)) continue;
     const duration = await durationOf(context, script, difference);
     runner.requireRestart();
