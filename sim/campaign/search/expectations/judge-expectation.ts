@@ -28,10 +28,11 @@ export function judgeExpectation(tally: ExpectationTally): JudgedExpectation {
   }
   if (tally.measuredCount === 0) return { expectation, verdict: "unmeasured", value: null };
   if (tally.valueCount > 0) {
-    if (barAtRank(tally.bars, rankOf(measure.quantile ?? 0.5, tally.valueCount)) === null)
-      return { expectation, verdict: "crossed", value: Infinity };
-    const isMet = meetsByRank(bound, tally, rankOf(measure.quantile ?? 0.5, tally.valueCount));
-    return { expectation, verdict: isMet ? "met" : "crossed", value: quantileOf(expectation, tally, isMet) };
+    const rank = rankOf(measure.quantile ?? 0.5, tally.valueCount);
+    const bar = barAtRank(tally.bars, rank);
+    if (bar === null) return { expectation, verdict: "crossed", value: Infinity };
+    const isMet = meetsByRank(bound, tally, rank);
+    return { expectation, verdict: isMet ? "met" : "crossed", value: quantileOf(expectation, bar, isMet) };
   }
   // A quantile that was measured but has no samples is 0. For example, the age of stale hits is 0 if all hits were fresh.
   const value =
@@ -66,13 +67,7 @@ function meetsByRank(
 }
 
 /** Estimates the quantile from the histogram, choosing the end of its bucket that is consistent with the verdict. */
-function quantileOf(
-  { bound, measure }: Expectation,
-  { bars, valueCount }: ExpectationTally,
-  isMet: boolean,
-): number | null {
-  const bar = barAtRank(bars, rankOf(measure.quantile ?? 0.5, valueCount));
-  if (bar === null) return null;
+function quantileOf({ bound, measure }: Expectation, bar: number, isMet: boolean): number {
   const isUpper = (bound.operator === "<" || bound.operator === "<=") !== isMet;
   const end = (isUpper ? upperEndOf : lowerEndOf)(bar, BARS_PER_OCTAVE);
   return measure.unit === "ms" ? end / 1000 : end;
