@@ -6,7 +6,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Operation } from "../../engine/contract/history.ts";
 import type { Plan } from "../../engine/contract/plan.ts";
-import { groupBy } from "../../engine/kernel/collections.ts";
+import { countEach, sumOf } from "../../engine/kernel/collections.ts";
 import type { TraceEvent } from "../../engine/kernel/trace-sink.ts";
 import { valueAt } from "../../engine/plan/load/load-issues.ts";
 import { ownerOf } from "../../engine/trace/causality.ts";
@@ -251,12 +251,9 @@ function lastChangeOfValue(
 /** Ranks changes by how rarely their variables change. A new view number says more than a counter that changes with every write. */
 function rarestChanges(changes: readonly ReplicaChange[], afterEvent: number): DecisiveEvent[] {
   const nameOf = (variable: string): string => variable.slice(0, variable.indexOf("="));
-  const byName = groupBy(
-    changes.flatMap(({ variables }) => variables),
-    nameOf,
-  );
+  const changeCounts = countEach(changes.flatMap(({ variables }) => variables.map(nameOf)));
   const rarity = ({ variables }: ReplicaChange): number =>
-    variables.reduce((sum, variable) => sum + 1 / (byName.get(nameOf(variable))?.length ?? 1), 0);
+    sumOf(variables, (variable) => 1 / (changeCounts.get(nameOf(variable)) ?? 1));
   return changes
     .filter(({ event, variables }) => event > afterEvent && variables.length > 0)
     .sort((a, b) => rarity(b) - rarity(a) || b.event - a.event)

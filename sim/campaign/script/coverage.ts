@@ -73,16 +73,13 @@ export function withinScenario(coverage: SimulationCoverage): SimulationCoverage
  * ...".
  */
 export function coverageWarnings({ total, untried }: SimulationCoverage): string[] {
-  return Array.from(
-    groupBy(untried, ({ reason }) => reason),
-    ([reason, faults]) => {
-      const places = Array.from(groupBy(faults, ({ source, call }) => source || call).values(), (atPlace) => {
-        const { source, call } = atPlace[0];
-        const outcomes = [...new Set(atPlace.map(({ outcome }) => outcome))].join(", ");
-        return `\n  ${`${source} ${call}`.trim()}: ${outcomes}`;
-      });
-      const more = places.length > PLACES_SHOWN ? `\n  and ${places.length - PLACES_SHOWN} more` : "";
-      return `${faults.length} of ${total} single faults, because ${reason}:${places.slice(0, PLACES_SHOWN).join("")}${more}`;
-    },
-  );
+  return [...groupBy(untried, ({ reason }) => reason)].map(([reason, faults]) => {
+    const places = Array.from(groupBy(faults, ({ source, call }) => source || call).values(), (atPlace) => {
+      const { source, call } = atPlace[0];
+      const outcomes = [...new Set(atPlace.map(({ outcome }) => outcome))].join(", ");
+      return `\n  ${`${source} ${call}`.trim()}: ${outcomes}`;
+    });
+    const more = places.length > PLACES_SHOWN ? `\n  and ${places.length - PLACES_SHOWN} more` : "";
+    return `${faults.length} of ${total} single faults, because ${reason}:${places.slice(0, PLACES_SHOWN).join("")}${more}`;
+  });
 }

@@ -104,26 +104,18 @@ function networkCommands(run: ScriptRun, nodes: readonly string[]): NetworkComma
     },
     delay(a, b, ms, options) {
       const fault = { kind: "slow-link", factor: 1, addedMs: duration("sim.delay", ms) } as const;
-      return start(
-        run,
-        "sim.delay",
-        ...links("sim.delay", a, b, options).map((link) => ({ ...fault, ...link })),
-      );
+      const delayed = links("sim.delay", a, b, options);
+      return start(run, "sim.delay", ...delayed.map((link) => ({ ...fault, ...link })));
     },
     drop(a, b, share, options) {
       const fault = { kind: "loss", share } as const;
-      return start(
-        run,
-        "sim.drop",
-        ...links("sim.drop", a, b, options).map((link) => ({ ...fault, ...link })),
-      );
+      const lossy = links("sim.drop", a, b, options);
+      return start(run, "sim.drop", ...lossy.map((link) => ({ ...fault, ...link })));
     },
-    hold: (a, b, options) =>
-      start(
-        run,
-        "sim.hold",
-        ...links("sim.hold", a, b, options).map((link) => ({ kind: "clog" as const, ...link })),
-      ),
+    hold(a, b, options) {
+      const held = links("sim.hold", a, b, options);
+      return start(run, "sim.hold", ...held.map((link) => ({ kind: "clog" as const, ...link })));
+    },
     release(a, b, options) {
       const released = links("sim.release", a, b, options);
       faults.stopWhere((fault) => {

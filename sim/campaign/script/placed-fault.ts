@@ -112,10 +112,8 @@ function placeProblem(placed: PlacedFault): string | undefined {
   if (call === "" && (nth !== 1 || moment !== "before"))
     return "call: missing, but nth and moment refer to it";
   const needsLength = !keepsItsTimes(placed) && placed.kind !== PROVIDER_TROUBLE;
-  for (const [name, ms] of Object.entries({
-    afterMs: placed.afterMs ?? 0,
-    lastsMs: needsLength ? placed.lastsMs : 0,
-  }))
+  const durations = { afterMs: placed.afterMs ?? 0, lastsMs: needsLength ? placed.lastsMs : 0 };
+  for (const [name, ms] of Object.entries(durations))
     if (!(typeof ms === "number" && ms >= 0 && ms <= DURATION_MS_MAX))
       return `${name}: expected a number of milliseconds, from 0 to 30 days, got ${shown(ms)}`;
   return undefined;

@@ -66,10 +66,8 @@ export function checkedOptions<Options extends ScriptOptions>(
   given: Options,
   own: Readonly<Record<Exclude<keyof Options, keyof ScriptOptions>, true>>,
 ): Options {
-  const options = optionsGiven("simulate", given, { ...own, ...OPTIONS } as Record<
-    keyof Options,
-    true
-  >) as Options;
+  const known = { ...own, ...OPTIONS } as Record<keyof Options, true>;
+  const options = optionsGiven("simulate", given, known) as Options;
   for (const name of ["seed", "limitMs", "stepsMax", "sweepRunsMax", "timerLateMsMax"] as const)
     requireWholeNumber(name, options[name]);
   const { report = false } = options;
@@ -98,10 +96,8 @@ export function timerLateMsMaxOf({
 export function scriptSeeds({ seed, seeds = SEEDS_USUAL }: ScriptOptions): SeedRange {
   if (seed !== undefined) return seedsOf({ first: seed, last: seed });
   const given = seedsOf(seeds);
-  const [one = "", many = ""] = [
-    process.env["CACHE_SIM_SEED"]?.trim(),
-    process.env["CACHE_SIM_SEEDS"]?.trim(),
-  ];
+  const one = process.env["CACHE_SIM_SEED"]?.trim() ?? "";
+  const many = process.env["CACHE_SIM_SEEDS"]?.trim() ?? "";
   if (one !== "") {
     if (/^\d{1,15}$/.test(one)) return { first: Number(one), last: Number(one) };
     throw new RangeError(`CACHE_SIM_SEED: expected a whole number, such as 7, got ${shown(one)}`);

@@ -88,10 +88,8 @@ export class Sweep {
     const listed = calls.filter((call) => this.isListed(call));
     const siteCounts = this.countSites(calls);
     const first = new Set(listed.filter((call) => this.isNewPath(this.pathOf(call))));
-    const repeated = createDraw(seed).shuffle(
-      "sweep",
-      listed.filter((call) => !first.has(call)),
-    );
+    const others = listed.filter((call) => !first.has(call));
+    const repeated = createDraw(seed).shuffle("sweep", others);
     for (const call of first) this.addCases({ call, earlier: [], siteCounts }, this.firstCalls);
     for (const call of repeated) this.addCases({ call, earlier: [], siteCounts }, this.repeatedCalls);
 

@@ -16,10 +16,8 @@ export interface AddedInvariants {
 /** Registers the invariant objects among `given`. @throws RangeError if the option is malformed */
 export function addInvariants(among: Registry, given: readonly GivenInvariant[] = []): AddedInvariants {
   requireInvariantList(given);
-  const registry = withInvariants(
-    among,
-    given.filter((each) => typeof each !== "string"),
-  );
+  const objects = given.filter((each) => typeof each !== "string");
+  const registry = withInvariants(among, objects);
   return { registry, names: given.map((each) => (typeof each === "string" ? each : each.name)) };
 }
 

@@ -156,14 +156,9 @@ function rateTests(failure: Finding, samples: JobSamples, scenarios: readonly Jo
   ): RateTest => {
     const rateOf = (side: keyof SamplePair): Rate => {
       const runs = sumOf(pairs, (pair) => runsOf(failure, pair[side]));
+      const count = sumOf(pairs, (pair) => sumOf(alikeIn(failure, pair[side]), countOf));
       // Cap the count, because under --strict one run can be counted twice: for a waived violation and for an ordinary one.
-      return {
-        runs,
-        count: Math.min(
-          runs,
-          sumOf(pairs, (pair) => sumOf(alikeIn(failure, pair[side]), countOf)),
-        ),
-      };
+      return { runs, count: Math.min(runs, count) };
     };
     return testRates(what, rateOf("now"), rateOf("before"));
   };
@@ -270,10 +265,8 @@ function widerMiss({ name }: Finding, samples: SamplePair): FailureJudgement | n
     return { ...judged, value: value === "never" ? Infinity : value };
   });
   if (now?.verdict !== "crossed" || before?.verdict !== "crossed") return null;
-  const {
-    bound: { limit },
-    measure: { unit },
-  } = now.expectation;
+  const { limit } = now.expectation.bound;
+  const { unit } = now.expectation.measure;
   // The margin keeps noise from deciding the verdict when the base misses the bound only narrowly.
   const margin = (unit === "share" ? Math.min(limit, 1 - limit) : limit) / 10;
   if (Math.abs(now.value - limit) <= RATIO_MIN * Math.abs(before.value - limit) + margin) return null;
@@ -322,11 +315,8 @@ function levelOf(failure: Finding, { damage, impact }: AffectedRoute): number {
 /** Whether more of a route's trials fail than on the base. Used for older reports, which do not list a finding's routes. */
 function failsMoreTrials(route: string, samples: SamplePair): boolean {
   const [now = 0, before = Infinity] = [samples.now, samples.before].map(({ tally }) => {
-    const table: readonly { request: string; failed: number }[] | undefined = (
-      tally.races ??
-      tally.faults ??
-      tally.scaleOut
-    )?.table;
+    const counts = tally.races ?? tally.faults ?? tally.scaleOut;
+    const table: readonly { request: string; failed: number }[] | undefined = counts?.table;
     return (
       table && sumOf(table, ({ request, failed }) => (route.split(" + ").includes(request) ? failed : 0))
     );

@@ -66,11 +66,9 @@ export function samplesOf(
     const groups = groupBy(rows, jobName);
     return (row) => groups.get(jobName(row)) ?? [];
   };
-  const [stored, repeated, replayed] = [
-    byJob(baseline?.rows ?? []),
-    byJob(experiment.repeated),
-    byJob(experiment.replayed),
-  ];
+  const stored = byJob(baseline?.rows ?? []);
+  const repeated = byJob(experiment.repeated);
+  const replayed = byJob(experiment.replayed);
   const [addedNow, addedBefore] = [byJob(experiment.added.now), byJob(experiment.added.before)];
   const wasStrict = baseline?.campaign.isStrict ?? isStrict;
   const hasSameSeeds =
