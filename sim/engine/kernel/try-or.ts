@@ -13,3 +13,13 @@ export function tryOr<Result, Fallback = Result>(work: () => Result, fallback: F
 export function ignoringErrors(work: () => void): void {
   tryOr(work, undefined);
 }
+
+/** Runs `work`, and returns whether it finished without throwing. */
+export function succeeds(work: () => unknown): boolean {
+  try {
+    work();
+    return true;
+  } catch {
+    return false;
+  }
+}

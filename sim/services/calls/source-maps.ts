@@ -3,6 +3,7 @@ import { readFileSync } from "node:fs";
 import { SourceMap, type SourceMapping, type SourceMapPayload } from "node:module";
 import type { SourceLine } from "../../engine/contract/call.ts";
 import { dirname, resolve } from "../nodejs/host/paths.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 type Place = Omit<SourceLine, "function">;
 
@@ -14,14 +15,10 @@ const COMMENT = "//# sourceMappingURL=";
  * @param reach with `same line`, positions on a line without its own mapping are also returned unchanged
  */
 export function originalPlaces(file: string, reach?: "same line"): (line: number, column: number) => Place {
-  const found = readMap(file);
+  const found = tryOr(() => readMap(file), null);
   return (line, column) => {
-    const {
-      generatedLine,
-      originalSource,
-      originalLine = 0,
-      originalColumn = 0,
-    } = (found?.map.findEntry(line - 1, column - 1) ?? {}) as Partial<SourceMapping>;
+    const entry = (found?.map.findEntry(line - 1, column - 1) ?? {}) as Partial<SourceMapping>;
+    const { generatedLine, originalSource, originalLine = 0, originalColumn = 0 } = entry;
     const isAdded = reach !== undefined && generatedLine !== line - 1;
     if (found === null || isAdded || typeof originalSource !== "string" || originalSource.includes("://"))
       return { file, line, column };
@@ -34,18 +31,14 @@ export function originalPlaces(file: string, reach?: "same line"): (line: number
 }
 
 function readMap(file: string): { readonly map: SourceMap; readonly folder: string } | null {
-  try {
-    const last = readFileSync(file, "utf8").trimEnd().split("\n").at(-1) ?? "";
-    if (!last.startsWith(COMMENT)) return null;
-    const [name = "", inline] = last.slice(COMMENT.length).split(";base64,");
-    const path = inline === undefined ? resolve(dirname(file), decodeURI(name)) : file;
-    const text =
-      inline === undefined
-        ? readFileSync(path, "utf8")
-        : new TextDecoder().decode(Uint8Array.from(atob(inline), (byte) => byte.charCodeAt(0)));
-    const payload = JSON.parse(text) as SourceMapPayload;
-    return { map: new SourceMap(payload), folder: resolve(dirname(path), payload.sourceRoot || ".") };
-  } catch {
-    return null;
-  }
+  const last = readFileSync(file, "utf8").trimEnd().split("\n").at(-1) ?? "";
+  if (!last.startsWith(COMMENT)) return null;
+  const [name = "", inline] = last.slice(COMMENT.length).split(";base64,");
+  const path = inline === undefined ? resolve(dirname(file), decodeURI(name)) : file;
+  const text =
+    inline === undefined
+      ? readFileSync(path, "utf8")
+      : new TextDecoder().decode(Uint8Array.from(atob(inline), (byte) => byte.charCodeAt(0)));
+  const payload = JSON.parse(text) as SourceMapPayload;
+  return { map: new SourceMap(payload), folder: resolve(dirname(path), payload.sourceRoot || ".") };
 }

@@ -2,6 +2,7 @@ import type { SourceLine } from "../../engine/contract/call.ts";
 import { framesIn, placesByFile, writtenPosition } from "../nodejs/program/places.ts";
 import { originalPlaces } from "./source-maps.ts";
 import { commandFolder, relative } from "../nodejs/host/paths.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
 
 /** The stack depth to capture, which must be enough to reach user code through an ORM and Node's streams. */
 const FRAMES_MAX = 48;
@@ -69,19 +70,15 @@ export class UserStacks {
 
   private lineOf(file: string, frame: Frame): SourceLine {
     const key = `${file}:${frame.getLineNumber()}:${frame.getColumnNumber()}`;
-    let found = this.lines.get(key);
-    if (found === undefined) {
-      const placeOf = this.maps.get(file) ?? originalPlaces(file);
-      this.maps.set(file, placeOf);
+    return memoized(this.lines, key, () => {
+      const placeOf = memoized(this.maps, file, () => originalPlaces(file));
       const { file: original, line, column } = placeOf(...writtenPosition(frame));
-      found = {
+      return {
         file: relative(commandFolder(), original),
         line,
         column,
         function: frame.getFunctionName() || null,
       };
-      this.lines.set(key, found);
-    }
-    return found;
+    });
   }
 }

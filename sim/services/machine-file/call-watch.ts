@@ -12,6 +12,8 @@ import { unknownOperations } from "./tested/operation-names.ts";
 import { type Intent, testedIn } from "./tested/tested.ts";
 import { isOfSimulator } from "../nodejs/host/paths.ts";
 import type { CallCheckName } from "../calls/checks/check-levels.ts";
+import { memoized } from "../../engine/kernel/collections.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 export interface CallWatch {
   readonly observer: Observer | null;
@@ -30,15 +32,9 @@ export interface CallWatch {
 const read = new WeakMap<Intent, Map<string, unknown>>();
 
 function readOnce<T>(intent: Intent, key: string, reader: () => T, unreadable: T): T {
-  const known = read.get(intent) ?? new Map<string, unknown>();
-  read.set(intent, known);
-  try {
-    if (!known.has(key)) known.set(key, reader());
-  } catch {
-    // Ignore parse errors: the loader accepts more syntax than this parser, and has already reported real errors.
-    known.set(key, unreadable);
-  }
-  return known.get(key) as T;
+  const known = memoized(read, intent, () => new Map<string, unknown>());
+  // Ignore parse errors: the loader accepts more syntax than this parser, and has already reported real errors.
+  return memoized(known, key, () => tryOr(reader, unreadable)) as T;
 }
 
 export function watchCalls(

@@ -14,6 +14,7 @@ import { noteRead, readFiles } from "../nodejs/files/inputs.ts";
 import type { ServiceMachine } from "./service-machines.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { basename, dirname, isOfSimulator, join, relative, resolve } from "../nodejs/host/paths.ts";
+import { tryOr } from "../../engine/kernel/try-or.ts";
 
 type Named = readonly [name: string, value: string];
 
@@ -37,7 +38,8 @@ export function noteFileSecrets(): void {
   });
   const ignored = ignoredAmong(files.filter((path) => !BUILT.test(`/${relative(".", path)}`)));
   for (const path of files) {
-    ofFiles.set(path, secretsIn(path, ignored.has(path)).filter(isNoted));
+    // Skip a file that cannot be read as text.
+    ofFiles.set(path, tryOr<Named[]>(() => secretsIn(path, ignored.has(path)), []).filter(isNoted));
   }
 }
 
@@ -137,30 +139,25 @@ function secretsAmong(data: unknown, isIgnored = false): Named[] {
 
 function secretsIn(path: string, isIgnored: boolean): Named[] {
   const name = basename(path);
-  try {
-    const text = readUserText(path, name).trim();
-    const isCode = /\.[cm]?[jt]sx?$/.test(name);
-    const isData = /\.(?:json|ya?ml)$/.test(name);
-    if (!isCode && !isData && /(?:^|[._-])env(?:$|[._-])/.test(name))
-      return secretsAmong(readEnvFile(path, name), isIgnored);
-    // Keep only random-looking values, since code, translations and schemas also mention passwords.
-    const random = foundIn(text).filter(([, value]) => isRandom(value));
-    if (!isIgnored) return random;
-    if (isData) return secretsAmong({ [name]: parse(text, { logLevel: "silent" }) as unknown }, true);
-    if (isCode) {
-      const literals = [...text.matchAll(/(["'`])([^\s"'`]+)\1/g)].map(([, , value = ""]): Named => [
-        "",
-        value,
-      ]);
-      return [...random, ...literals.filter(([, value]) => isRandom(value))];
-    }
-    // The file holds either a single secret, as Docker and Kubernetes mount them, or `name = value` lines.
-    return [
-      ...random,
-      ...secretsAmong({ ...(!text.includes("\n") && { value: text }), ...readEnvFile(path, name) }, true),
-    ];
-  } catch {
-    // Skip a file that cannot be read as text.
-    return [];
+  const text = readUserText(path, name).trim();
+  const isCode = /\.[cm]?[jt]sx?$/.test(name);
+  const isData = /\.(?:json|ya?ml)$/.test(name);
+  if (!isCode && !isData && /(?:^|[._-])env(?:$|[._-])/.test(name))
+    return secretsAmong(readEnvFile(path, name), isIgnored);
+  // Keep only random-looking values, since code, translations and schemas also mention passwords.
+  const random = foundIn(text).filter(([, value]) => isRandom(value));
+  if (!isIgnored) return random;
+  if (isData) return secretsAmong({ [name]: parse(text, { logLevel: "silent" }) as unknown }, true);
+  if (isCode) {
+    const literals = [...text.matchAll(/(["'`])([^\s"'`]+)\1/g)].map(([, , value = ""]): Named => [
+      "",
+      value,
+    ]);
+    return [...random, ...literals.filter(([, value]) => isRandom(value))];
   }
+  // The file holds either a single secret, as Docker and Kubernetes mount them, or `name = value` lines.
+  return [
+    ...random,
+    ...secretsAmong({ ...(!text.includes("\n") && { value: text }), ...readEnvFile(path, name) }, true),
+  ];
 }

@@ -4,6 +4,7 @@
  */
 import { promisify } from "node:util";
 import { memoized } from "../../engine/kernel/collections.ts";
+import { succeeds } from "../../engine/kernel/try-or.ts";
 
 type Callable = (this: unknown, ...args: unknown[]) => unknown;
 
@@ -11,14 +12,7 @@ type Callable = (this: unknown, ...args: unknown[]) => unknown;
 const facades = new WeakMap<Callable, { readonly original: Callable; readonly facade: Callable }>();
 const constructors = new WeakMap<Callable, boolean>();
 
-function isConstructor(work: Callable): boolean {
-  try {
-    Reflect.construct(Object, [], work);
-    return true;
-  } catch {
-    return false;
-  }
-}
+const isConstructor = (work: Callable): boolean => succeeds(() => Reflect.construct(Object, [], work));
 
 /** Applies `likeOriginal` to each function among the own properties of an object, in place. */
 export function likeOriginals<T extends object>(own: T, original: object, keys = Reflect.ownKeys(own)): T {

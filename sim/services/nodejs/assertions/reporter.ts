@@ -6,6 +6,7 @@ import type { JournalNote } from "../../../engine/world/machines/machine-env.ts"
 import { ownPlace } from "../program/places.ts";
 import { portablePath, withoutPortablePaths } from "../host/paths.ts";
 import type { ReportSink } from "../program-instance.ts";
+import { tryOr } from "../../../engine/kernel/try-or.ts";
 
 export const SINK_KEY = Symbol.for("cache-sim.assert");
 
@@ -87,11 +88,8 @@ export function statusOf(kind: AssertionKind, condition: boolean): Assertion["st
 
 /** Formats details as JSON where possible, because `inspect` prints stack traces, which differ between checkouts. */
 function describe(details: unknown): string {
-  try {
-    return shortened(JSON.stringify(details, toJson), DETAILS_LENGTH_MAX);
-  } catch {
-    return shortened(inspect(details, { breakLength: Infinity, compact: true }), DETAILS_LENGTH_MAX);
-  }
+  const json = tryOr(() => JSON.stringify(details, toJson), undefined);
+  return shortened(json ?? inspect(details, { breakLength: Infinity, compact: true }), DETAILS_LENGTH_MAX);
 }
 
 /** Serializes maps, sets and errors, which JSON would otherwise all turn into `{}`. */

@@ -13,6 +13,7 @@ import { buildVfs } from "./build-vfs.ts";
 import type { Connection, NativeCalls } from "./library.ts";
 import { Vfs } from "./vfs.ts";
 import { pathOfUrl } from "../host/paths.ts";
+import { ignoringErrors, succeeds } from "../../../engine/kernel/try-or.ts";
 
 /** The SQLite databases that the programs of one machine have opened, so that the simulator can read their rows. */
 export interface OpenedDatabases {
@@ -128,7 +129,7 @@ export function createSqliteGate(
     if (path !== IN_MEMORY) databases.files.set(path, connect);
     else
       databases.inMemory = () =>
-        !instance.isOver && unlessClosed(() => connection.exec("")) ? connection : null;
+        !instance.isOver && succeeds(() => connection.exec("")) ? connection : null;
     databases.listener?.(path);
   }
 
@@ -138,9 +139,10 @@ export function createSqliteGate(
     // If the program ended in the middle of a statement, close the connections only after that statement returns.
     if (depth > 0 || loaded.ending !== null) return;
     loaded.ending = instance;
-    for (const iterator of iterators) unlessClosed(() => iterator.return?.());
+    // Ignore errors, because the program may have closed some of these already.
+    for (const iterator of iterators) ignoringErrors(() => iterator.return?.());
     for (const connection of connections)
-      unlessClosed(() => (Database.prototype as Connection).close.call(connection));
+      ignoringErrors(() => (Database.prototype as Connection).close.call(connection));
     iterators.clear();
     connections.clear();
     loaded.ending = null;
@@ -182,14 +184,4 @@ export function createSqliteGate(
       if (instance.isOver) closeAll();
     }
   };
-}
-
-/** @returns false if the program has closed the connection */
-function unlessClosed(use: () => unknown): boolean {
-  try {
-    use();
-    return true;
-  } catch {
-    return false;
-  }
 }

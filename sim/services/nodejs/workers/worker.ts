@@ -13,6 +13,7 @@ import { type Child, createOutputPipes, startChild } from "./child.ts";
 import { createChannel, pack, receiveMessageOnPort, unpack } from "./ports.ts";
 import { createThreadMachine } from "./thread-timers.ts";
 import { pathOfUrl } from "../host/paths.ts";
+import { memoized } from "../../../engine/kernel/collections.ts";
 
 /** The per-thread values that `node:worker_threads` exposes. */
 interface Thread {
@@ -26,14 +27,12 @@ const threads = new WeakMap<ProgramInstance, Thread>();
 const lastIds = new WeakMap<ProgramInstance, number>();
 
 export function threadOf(instance: ProgramInstance): Thread {
-  const thread = threads.get(instance) ?? {
+  return memoized(threads, instance, () => ({
     threadId: 0,
     parentPort: null,
     workerData: null,
     environmentData: new Map(),
-  };
-  threads.set(instance, thread);
-  return thread;
+  }));
 }
 
 const MEASURES = ["cpuUsage", "getHeapSnapshot", "getHeapStatistics", "startCpuProfile", "startHeapProfile"];

@@ -6,13 +6,15 @@ import { dirname, join } from "node:path/posix";
 import { projectFiles } from "./module-files.ts";
 import { packageAround, packageFolders, packageNameOf } from "./packages.ts";
 import { isTypeScript, tsconfigOf } from "./tsconfig.ts";
+import { tryOr } from "../../../../engine/kernel/try-or.ts";
 
 const PACKAGE_NAME = /^(?:@[a-z\d][\w.-]*\/)?[a-z\d][\w.-]*$/i;
 
 /** @param specifier a bare specifier, not a relative or absolute path */
 export function adviceOnMissing(specifier: string, from: string): string {
   if (specifier.startsWith("#")) return 'map it to an existing file in "imports" of package.json';
-  const alias = aliasOf(specifier, from);
+  // A tsconfig.json that cannot be read declares no alias.
+  const alias = tryOr(() => aliasOf(specifier, from), undefined);
   if (alias !== undefined) return alias;
   const name = packageNameOf(specifier);
   if (!PACKAGE_NAME.test(name)) return 'if it is a path alias, declare it in "paths" of tsconfig.json';
@@ -26,20 +28,15 @@ export function adviceOnMissing(specifier: string, from: string): string {
 }
 
 function aliasOf(specifier: string, from: string): string | undefined {
-  try {
-    const { paths = {}, allowJs } = tsconfigOf(from).options;
-    const pattern = Object.keys(paths).find((each) => {
-      const [start = "", end] = each.split("*");
-      return end === undefined
-        ? specifier === each
-        : each !== "*" && specifier.startsWith(start) && specifier.endsWith(end);
-    });
-    if (pattern === undefined) return undefined;
-    return isTypeScript(from) || allowJs === true
-      ? `the alias "${pattern}" in "paths" of tsconfig.json leads to no file`
-      : `the alias "${pattern}" of tsconfig.json applies to JavaScript files only with "allowJs"`;
-  } catch {
-    // A tsconfig.json that cannot be read declares no alias.
-    return undefined;
-  }
+  const { paths = {}, allowJs } = tsconfigOf(from).options;
+  const pattern = Object.keys(paths).find((each) => {
+    const [start = "", end] = each.split("*");
+    return end === undefined
+      ? specifier === each
+      : each !== "*" && specifier.startsWith(start) && specifier.endsWith(end);
+  });
+  if (pattern === undefined) return undefined;
+  return isTypeScript(from) || allowJs === true
+    ? `the alias "${pattern}" in "paths" of tsconfig.json leads to no file`
+    : `the alias "${pattern}" of tsconfig.json applies to JavaScript files only with "allowJs"`;
 }

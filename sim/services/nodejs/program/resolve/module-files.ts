@@ -2,6 +2,7 @@
 import { type Entry, type FileTree, GONE } from "../../../../engine/world/disks/file-tree.ts";
 import { ProjectFile } from "../../files/project-files.ts";
 import { noteRead, readInputText, realInputPath, statInput } from "../../files/inputs.ts";
+import { tryOr } from "../../../../engine/kernel/try-or.ts";
 
 export interface ModuleFiles {
   /** Whether the simulated machine may have changed this path, in which case memoized results do not apply. */
@@ -15,13 +16,9 @@ export interface ModuleFiles {
 export const projectFiles: ModuleFiles = {
   isChanged: () => false,
   kindOf(path) {
-    try {
-      const found = statInput(path);
-      if (found === undefined) return null;
-      return found.isDirectory() ? "folder" : "file";
-    } catch {
-      return null;
-    }
+    const found = tryOr(() => statInput(path), undefined);
+    if (found === undefined) return null;
+    return found.isDirectory() ? "folder" : "file";
   },
   read(path) {
     noteRead(path);
