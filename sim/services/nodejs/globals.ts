@@ -36,9 +36,7 @@ export function createGlobals(
   process: ProgramProcess,
   { console }: ProgramOutput,
 ): Modules {
-  const { promises, ...timers } = createInstanceTimers(instance, (text, kind) =>
-    process.emitWarning(text, kind),
-  );
+  const { promises, ...timers } = createInstanceTimers(instance);
   const { wallMs, monoMs } = instance.watch.now();
   const performance = createPerformance(wallMs, () => instance.watch.look().monoMs - monoMs);
   const PerformanceObserver = createPerformanceObserver(instance, performance);

@@ -151,7 +151,7 @@ export function symbolOf(owner: object, description: string): symbol {
 }
 
 const OWNER = symbolOf(sampleHandle, "owner_symbol");
-const BEGIN_HANDLE = symbolOf(net.Socket.prototype, "kReinitializeHandle");
+const beginHandle = hiddenOf<(handle: StreamHandle) => void>(net.Socket.prototype, "kReinitializeHandle");
 /** The symbol under which a socket stores its `setTimeout` timer. */
 export const TIMEOUT = symbolOf(sample, "timeout");
 
@@ -171,8 +171,5 @@ export function setOwner(handle: object, socket: object): void {
 
 /** Attaches a handle to a socket, in the same way as Node attaches its own handles. */
 export function giveHandle(socket: net.Socket, handle: StreamHandle): void {
-  const begin = (net.Socket.prototype as unknown as Record<symbol, (handle: StreamHandle) => void>)[
-    BEGIN_HANDLE
-  ];
-  begin?.call(socket, handle);
+  beginHandle.call(socket, handle);
 }

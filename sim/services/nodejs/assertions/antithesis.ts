@@ -53,17 +53,9 @@ function readLine(line: string, reporter: ReportSink): void {
       issue.path.length === 0 ? "write one JSON object a line" : `${issue.path.join(".")}: ${issue.message}`;
     reporter.report("always", `a line of ${CAPTURE_FILE} cannot be read: ${problem}`, "failed", line);
   }
-  if (data?.antithesis_assert === undefined) return;
-  const {
-    hit,
-    must_hit,
-    assert_type,
-    condition,
-    message,
-    id = message,
-    location,
-    details,
-  } = data.antithesis_assert;
+  const assertion = data?.antithesis_assert;
+  if (assertion === undefined) return;
+  const { hit, must_hit, assert_type, condition, message, id = message, location, details } = assertion;
   const kind = assert_type !== "reachability" ? assert_type : must_hit ? "reachable" : "unreachable";
   const name = id === message ? message : `${message} [${id}]`;
   const { file = "", begin_line = 0 } = location ?? {};

@@ -17,11 +17,7 @@ const BUFFER_BYTES = 212_992;
 /** The value of Node's `UV_UDP_REUSEADDR` flag. */
 const REUSE_ADDRESS = 4;
 
-interface Sender extends NamedEnd {
-  size?: number;
-}
-
-type Callback = (status: number, handle: UdpHandle, bytes: Uint8Array, from: Sender) => void;
+type Callback = (status: number, handle: UdpHandle, bytes: Uint8Array, from: NamedEnd) => void;
 
 export class UdpHandle extends Holder implements Receiver {
   /** Set by `dgram.Socket`. */
@@ -86,7 +82,7 @@ export class UdpHandle extends Holder implements Receiver {
   receive({ from, bytes }: Packet): void {
     const { remote } = this;
     if (remote !== null && remote.port !== from.port) return;
-    const sender: Sender = {};
+    const sender: NamedEnd = {};
     describeEnd(sender, from, this.at.address === ANY_6 ? "mapped" : "plain");
     this.instance.enter(() => this.onmessage(bytes.length, this, bytes, sender), this.context);
   }

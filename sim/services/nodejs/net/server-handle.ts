@@ -26,7 +26,7 @@ abstract class Listener extends Holder {
   private readonly context = new AsyncResource("TCPSERVERWRAP");
   private readonly kind: EndKind;
 
-  constructor(instance: ProgramInstance, kind: EndKind) {
+  constructor(instance: ProgramInstance, kind: EndKind = "plain") {
     super();
     this.instance = instance;
     this.kind = kind;
@@ -116,10 +116,6 @@ export class PathServerHandle extends Listener {
 
 /** Rejects `listen({ fd })`, because simulated programs never inherit sockets. */
 export class ForeignHandle extends Listener {
-  constructor(instance: ProgramInstance) {
-    super(instance, "plain");
-  }
-
   protected begin(): SystemProblem {
     return "EINVAL";
   }

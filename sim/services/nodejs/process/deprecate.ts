@@ -14,11 +14,7 @@ export function createDeprecate(instance: ProgramInstance): typeof realDeprecate
     function deprecated(this: unknown, ...args: readonly unknown[]): unknown {
       if (!hasWarned && (code === undefined || !warnedCodes.has(code))) {
         if (code !== undefined) warnedCodes.add(code);
-        instance.warn(text, {
-          type: "DeprecationWarning",
-          ...(code !== undefined && { code }),
-          ctor: deprecated,
-        });
+        instance.warn(text, { type: "DeprecationWarning", code, ctor: deprecated });
       }
       hasWarned = true;
       return new.target === undefined

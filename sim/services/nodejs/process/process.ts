@@ -84,7 +84,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     },
     hrtime: createHrtime(() => instance.identity.uptimeMs + instance.watch.look().monoMs),
     uptime: () => (instance.watch.look().monoMs - bornMs) / 1000,
-    emitWarning: createEmitWarning(() => own),
+    emitWarning: createEmitWarning(own),
     exit(...given: readonly [code?: ExitCode]) {
       if (given.length > 0) own.exitCode = given[0];
       if (!own._exiting) {

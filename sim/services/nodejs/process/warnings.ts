@@ -7,10 +7,10 @@ interface Warning extends Error {
 }
 
 interface WarningOptions {
-  readonly type?: string;
-  readonly code?: string;
+  readonly type?: string | undefined;
+  readonly code?: string | undefined;
   readonly detail?: string;
-  readonly ctor?: object;
+  readonly ctor?: object | undefined;
 }
 
 const textOf = ({ name, message }: Error): string => `${name}: ${message}`;
@@ -20,12 +20,7 @@ const DEPRECATION = "DeprecationWarning";
 function optionsOf([type, code, ctor]: readonly unknown[]): WarningOptions {
   if (typeof type === "function") return { ctor: type };
   if (typeof type === "object" && type !== null) return type;
-  const isShort = typeof code === "function";
-  return {
-    ...(type !== undefined && { type: type as string }),
-    ...(code !== undefined && !isShort && { code: code as string }),
-    ...((isShort || ctor !== undefined) && { ctor: (isShort ? code : ctor) as object }),
-  };
+  return (typeof code === "function" ? { type, ctor: code } : { type, code, ctor }) as WarningOptions;
 }
 
 /** Node's original `emitWarning`, saved because it is patched while programs run. */
@@ -39,11 +34,10 @@ function isUsual(warning: unknown, given: readonly unknown[]): boolean {
   return [options.type, options.code].every((each) => each === undefined || typeof each === "string");
 }
 
-export function createEmitWarning(owner: () => ProgramProcess) {
+export function createEmitWarning(own: ProgramProcess) {
   return function emitWarning(given: string | Error, ...rest: readonly unknown[]): void {
     // Let Node throw its own error for invalid arguments.
     if (!isUsual(given, rest)) realEmitWarning(given, ...rest);
-    const own = owner();
     const { type, code, detail, ctor = emitWarning } = optionsOf(rest);
     let warning = given as Warning;
     if (typeof given === "string") {

@@ -10,6 +10,7 @@ import { adviceOnMissing } from "./resolve/missing-module.ts";
 import { projectFiles } from "./resolve/module-files.ts";
 import { packageAround } from "./resolve/packages.ts";
 import { isPath, resolveInProject } from "./resolve/resolve.ts";
+import { without } from "../../../engine/kernel/collections.ts";
 
 /** @throws ProgramError */
 export function checkProgram(
@@ -20,11 +21,8 @@ export function checkProgram(
   requireFile(file);
   try {
     packageAround(projectFiles, file);
-    const {
-      flags: _,
-      unhandledRejections: _mode,
-      ...options
-    } = parseNodeOptions(env["NODE_OPTIONS"]?.toString());
+    const parsed = parseNodeOptions(env["NODE_OPTIONS"]?.toString());
+    const options = without(parsed, "flags", "unhandledRejections");
     const main = projectFiles.realPath(file);
     codeOf(projectFiles, main);
     // Node options and `NODE_PATH` can change how imports resolve, so check imports only if neither is set.

@@ -11,7 +11,7 @@ import { timerTap } from "./timer-tap.ts";
  */
 const hosts = new WeakMap<ProgramInstance, TimerHost>();
 
-export function createInstanceTimers(instance: ProgramInstance, warn: TimerHost["warn"]): Timers {
+export function createInstanceTimers(instance: ProgramInstance): Timers {
   let count = 0;
   const host: TimerHost = {
     ...timeoutHost(instance, false),
@@ -22,7 +22,7 @@ export function createInstanceTimers(instance: ProgramInstance, warn: TimerHost[
     },
     nextTurn: (work) => nextTurn(instance, work),
     isIdle: () => instance.isIdle,
-    warn,
+    warn: (text, kind) => instance.warn(text, kind),
   };
   hosts.set(instance, host);
   return createTimers(host, () => hosts.get(runningInstance() ?? instance) ?? host);

@@ -12,12 +12,11 @@ const NAMES = ["pbkdf2Sync", "scryptSync", "argon2Sync"].filter((name) => name i
 
 export function createDerivations(): Readonly<Record<string, Pure>> {
   function remembering(name: string): Pure {
-    const derive: Pure = (...args) => {
+    return (...args) => {
       const result = remembered([name, ...args], () => (real[name] as Pure)(...args));
       noteHash([name === "argon2Sync" ? (args[1] as { message: unknown }).message : args[0]], result);
       return result;
     };
-    return Object.defineProperties(derive, { name: { value: name }, length: { value: real[name]?.length } });
   }
   const hash: Pure = (...args) => {
     const result = (real["hash"] as Pure)(...args);

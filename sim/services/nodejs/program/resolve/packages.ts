@@ -49,14 +49,8 @@ export function packageAround(files: ModuleFiles, folder: string): Package | nul
 function readPackage(files: ModuleFiles, path: string): Package | null {
   if (files.kindOf(path) !== "file") return null;
   try {
-    const {
-      name,
-      version,
-      type,
-      main,
-      exports = null,
-      imports = null,
-    } = JSON.parse(files.read(path)) as Partial<Package>;
+    const manifest = JSON.parse(files.read(path)) as Partial<Package>;
+    const { name, version, type, main, exports = null, imports = null } = manifest;
     return { folder: dirname(path), name, version, type, main, exports, imports };
   } catch (error) {
     throw codedError(
