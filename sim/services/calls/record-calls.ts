@@ -55,6 +55,11 @@ export interface CallTap {
   stop(): Traffic;
 }
 
+function addListener<Listener>(listeners: Set<Listener>, listener: Listener): () => void {
+  listeners.add(listener);
+  return () => void listeners.delete(listener);
+}
+
 function trafficOf({ calls, connections }: Recording): Traffic {
   const all = [...connections.values()];
   return {
@@ -204,19 +209,10 @@ export function recordCalls(
   }
   return {
     all: recording.calls,
-    listen(listener) {
-      recording.listeners.add(listener);
-      return () => void recording.listeners.delete(listener);
-    },
+    listen: (listener) => addListener(recording.listeners, listener),
     listenToWrites: (listener) => void (recording.onWrite = listener),
-    listenToWaits(listener) {
-      waitListeners.add(listener);
-      return () => void waitListeners.delete(listener);
-    },
-    listenToDisks(listener) {
-      diskListeners.add(listener);
-      return () => void diskListeners.delete(listener);
-    },
+    listenToWaits: (listener) => addListener(waitListeners, listener),
+    listenToDisks: (listener) => addListener(diskListeners, listener),
     traceSources,
     died(error, text) {
       if (sink !== undefined) uncaught.push({ event: sink.eventCount() - 1, text, source: thrownAt(error) });

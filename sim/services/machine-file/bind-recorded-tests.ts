@@ -92,11 +92,8 @@ async function replay(
 ): Promise<Replays> {
   const { NotReadyError, TrialRunner } = await import("../trials/trial-runner.ts");
   const { replayTests } = await import("../trials/replay-tests.ts");
-  const {
-    file,
-    machines: [first],
-    variants,
-  } = deployment;
+  const { file, machines, variants } = deployment;
+  const [first] = machines;
   let ports = (): number[] => [];
   const system = systemOf({
     ...deployment,
@@ -163,11 +160,8 @@ export async function bindRecordedTests(
   listener?.onSummary(summary, services.workingWrites);
   const { workedCount } = summary;
   const { operations } = createSource(requests, replays);
-  const writes = [
-    ...new Set(
-      suite.requests.flatMap(({ label, isRead, isAccepted }) => (isAccepted && !isRead ? label : [])),
-    ),
-  ];
+  const acceptedWrites = suite.requests.filter(({ isRead, isAccepted }) => isAccepted && !isRead);
+  const writes = [...new Set(acceptedWrites.map(({ label }) => label))];
   const sent = new Set(operations.map((id) => deployment.labels?.get(id)));
   const inventory = { writes, unsent: writes.filter((label) => !sent.has(label)), withoutEffect: [] };
   const inventories = new Map(["", ...Object.keys(given.variants)].map((variant) => [variant, inventory]));

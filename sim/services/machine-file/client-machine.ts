@@ -65,12 +65,9 @@ export function createClientMachine(
     perform(request, machine) {
       return new Promise((resolve) => {
         const controller = new AbortController();
-        let isOver = false;
         let lastError = "";
         const settle = (answer: OperationAnswer): void => {
-          if (isOver) return;
-          isOver = true;
-          open.delete(settle);
+          if (!open.delete(settle)) return;
           cancelDeadline();
           resolve(answer);
         };
@@ -80,7 +77,7 @@ export function createClientMachine(
             .then((answer) => {
               const isToRepeat = answer.result !== "ok" && request.f === audit;
               if (!isToRepeat) settle(answer);
-              else if (!isOver) {
+              else if (open.has(settle)) {
                 lastError = `; last error: ${answer.error}`;
                 after(isPatient() ? AGAIN_MS.patient : AGAIN_MS.usual, attempt);
               }

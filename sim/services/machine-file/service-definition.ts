@@ -27,14 +27,9 @@ const LOADING_US = 60_000_000;
 /** @throws SystemFileError when the file cannot be run */
 export async function readDefinition(file: string): Promise<Definition> {
   const path = resolve(file);
-  const given: Record<string, object> = Object.fromEntries(
-    await Promise.all(
-      Object.entries(GIVEN).map(async ([name, built]) => [
-        name,
-        (await import(packageFile(`dist/bundle/${built}.js`).href)) as object,
-      ]),
-    ),
-  );
+  const given: Record<string, object> = {};
+  for (const [name, built] of Object.entries(GIVEN))
+    given[name] = (await import(packageFile(`dist/bundle/${built}.js`).href)) as object;
   const program = await loadProgram(path, { given, isHarness: true });
   return takeTurn(async () => {
     const restoreGuards = suspendGuards();

@@ -49,14 +49,10 @@ export function unreachableIn(
       : [{ kind: "never-listened", text: `${service} never listened on port ${to.port} or any other` }];
   }
 
-  const all = new Map(
-    deadEnds
-      .all()
-      .flatMap(describe)
-      .map((each) => [each.text, each]),
-  );
+  const described = deadEnds.all().flatMap(describe);
+  const distinct = new Map(described.map((each) => [each.text, each]));
   const rank = ({ kind }: Unreachable): number => (kind === "never-listened" ? 0 : 1);
-  return [...all.values()].sort((a, b) => rank(a) - rank(b)).slice(0, NAMED_MAX);
+  return [...distinct.values()].sort((a, b) => rank(a) - rank(b)).slice(0, NAMED_MAX);
 }
 
 function placeOf({ address, port }: ListenAddress): string {

@@ -14,7 +14,7 @@ import type { Program } from "../nodejs/program/program.ts";
 import { type ProgramInstance, runningInstance } from "../nodejs/program-instance.ts";
 import type { StartedInstance } from "../nodejs/start-instance.ts";
 import { type Client, FINAL_ID } from "../workloads/generated-workload.ts";
-import { assemble, type Assemble } from "./assemble.ts";
+import { assemble, type Assemble, type Definition } from "./assemble.ts";
 import { type Deployment, withPrograms } from "./deployment.ts";
 import type { ServiceSystem } from "./service-system.ts";
 import { simulatedSocketClient, type SocketRun } from "../workloads/sockets/simulated-client.ts";
@@ -157,8 +157,6 @@ function baselinePlan({ file, machines, withoutRecordedTime }: Deployment, varia
   };
 }
 
-export interface SystemParts {
-  readonly services: ServiceSystem;
-  readonly deployment: Deployment;
+export interface SystemParts extends Definition {
   readonly assemble: Assemble;
 }

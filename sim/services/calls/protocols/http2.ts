@@ -16,16 +16,16 @@ interface Frame {
   readonly payload: Buffer;
 }
 
-interface Stream extends Readonly<Record<Side, HttpMessage>> {
-  exchange?: PendingCall;
-}
+type Stream = Readonly<Record<Side, HttpMessage>>;
 
 export const decodeHttp2: Decoder = (conversation) => {
   const streams = new Map<number, Stream>();
+  /** The calls by stream id. They are kept after their stream ends, because a client may cancel while the response is in flight. */
+  const exchanges = new Map<number, PendingCall>();
   let lastId = 0;
 
-  function report(side: Side, stream: Stream, { id, flags }: Frame): void {
-    const { client, server, exchange } = stream;
+  function report(side: Side, { client, server }: Stream, { id, flags }: Frame): void {
+    const exchange = exchanges.get(id);
     if (side === "server") {
       const isOver = (flags & FLAG.endStream) !== 0;
       exchange?.answer(
@@ -40,10 +40,8 @@ export const decodeHttp2: Decoder = (conversation) => {
       stream: id,
     };
     if (exchange !== undefined) exchange.extend(request);
-    else exchanges.set(id, (stream.exchange = conversation.ask(request)));
+    else exchanges.set(id, conversation.ask(request));
   }
-  /** The calls by stream id. They are kept after their stream ends, because a client may cancel while the response is in flight. */
-  const exchanges = new Map<number, PendingCall>();
 
   function* read(side: Side): Reading {
     const input = conversation[side];

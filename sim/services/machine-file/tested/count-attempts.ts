@@ -1,4 +1,5 @@
 /** Counts how many of the service's operations worked in a run. */
+import type { CallAnswer } from "../../../engine/contract/call.ts";
 import { mergeRoutes, type Route, sortedNames, type Tested } from "../../../engine/contract/tested.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
@@ -67,10 +68,7 @@ export function countAttempts(
   };
 }
 
-function answerOf({ hasWorked, refused }: OperationTry): {
-  readonly status: string;
-  readonly summary: string;
-} {
+function answerOf({ hasWorked, refused }: OperationTry): Pick<CallAnswer, "status" | "summary"> {
   if (hasWorked) return { status: "no-effect", summary: "an answer, but no effect was seen" };
   if (typeof refused === "string") return { status: "error", summary: refused };
   return refused?.answer ?? { status: "none", summary: "no answer" };
