@@ -6,7 +6,7 @@ import type { Plan } from "../../../engine/contract/plan.ts";
 import type { TrialPair } from "../../../campaign/trials/trials.ts";
 import type { CatalogCode, TrialCatalog } from "../../trials/trial-catalog.ts";
 import { type EntryKey, hashOf, readEntry, writeEntry } from "../../../engine/files/disk-cache.ts";
-import { memoized } from "../../../engine/kernel/collections.ts";
+import { memoized, without } from "../../../engine/kernel/collections.ts";
 import { changedPaths, inputsSoFar, withoutContentsOf } from "../../nodejs/files/inputs.ts";
 import { commandFolder, relative } from "../../nodejs/host/paths.ts";
 import { CodeUse } from "./code-use.ts";
@@ -46,16 +46,8 @@ function keyOf(subject: string, catalog: TrialCatalog, pair: TrialPair): EntryKe
 
 /** Hashes the catalog fields that apply to all request pairs. */
 function settingsOf(catalog: TrialCatalog): string {
-  const ofSome = {
-    operations: null,
-    pairs: null,
-    notes: null,
-    skipped: null,
-    obligations: null,
-    isCut: null,
-    firstCount: null,
-  };
-  return contentOf(catalog, { ...catalog, ...ofSome, code: catalog.code?.system });
+  const ofSome = ["operations", "pairs", "notes", "skipped", "obligations", "isCut", "firstCount"] as const;
+  return contentOf(catalog, { ...without(catalog, ...ofSome), code: catalog.code?.system });
 }
 
 export function hasHeld(result: PairResult): boolean {

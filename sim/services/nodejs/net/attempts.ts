@@ -73,10 +73,8 @@ function withAlternatingFamilies(found: readonly Partial<LookupAddress>[]): read
       found.findIndex((each) => each.address === address) === index,
   ) as readonly LookupAddress[];
   const kind = valid[0]?.family;
-  const [same, different] = [
-    valid.filter(({ family }) => family === kind),
-    valid.filter(({ family }) => family !== kind),
-  ];
+  const same = valid.filter(({ family }) => family === kind);
+  const different = valid.filter(({ family }) => family !== kind);
   return valid.flatMap((_each, index) =>
     [same.slice(index, index + 1), different.slice(index, index + 1)].flat(),
   );
