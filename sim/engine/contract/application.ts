@@ -68,7 +68,7 @@ export interface ApplicationRequest extends Operation {
 export interface OriginRecord {
   /** The application's requests, in the order of their due times. */
   readonly requests: readonly ApplicationRequest[];
-  /** When each query arrived at the origin, including the rejected ones. */
+  /** When each query arrived at the origin, in ascending order, including the rejected ones. */
   readonly arrivalsUs: readonly number[];
   readonly waits: readonly QueueWait[];
 }

@@ -2,7 +2,7 @@
  * Detects measurements that would be worse if the run were longer. Such a measurement can prove that a required bound is missed,
  * but not that it is met.
  */
-import { windowOf } from "../../engine/check/measures/origin.ts";
+import { queriesUntil, windowOf } from "../../engine/check/measures/origin.ts";
 import { recoveryPeriods } from "../../engine/check/measures/triggers.ts";
 import {
   dueUsOf,
@@ -77,12 +77,12 @@ export function endingOf(outcome: Outcome): RunTail {
 function countsIn({ record }: Outcome, fromUs: number, untilUs: number): Counts {
   const isInside = (us: number): boolean => us > fromUs && us <= untilUs;
   const requests = workloadOperations(record).filter((each) => isInside(dueUsOf(each)));
-  const { arrivalsUs = [], waits = [] } = record.origin ?? {};
+  const waits = record.origin?.waits ?? [];
   return {
     seconds: (untilUs - fromUs) / 1e6,
     requests: requests.length,
     failures: requests.filter((each) => !isAnswered(each)).length,
-    queries: arrivalsUs.filter(isInside).length,
+    queries: queriesUntil(record, untilUs) - queriesUntil(record, fromUs),
     waitedUs: sumOf(waits, (wait) =>
       Math.max(0, Math.min(wait.untilUs, untilUs) - Math.max(wait.fromUs, fromUs)),
     ),

@@ -1,6 +1,7 @@
 /** Measures of overload: useful work, the load on the origin, and staleness against the origin. */
 import type { ApplicationRequest } from "../../contract/application.ts";
 import type { RunRecord } from "../../contract/invariant.ts";
+import { countWhile } from "../../kernel/collections.ts";
 import type { Outcome } from "../../run/outcome.ts";
 import { type Figure, ratio, value } from "./measure.ts";
 import { dueUsOf, inWindow, isAnswered, isRead, workloadOperations } from "./workload-operations.ts";
@@ -18,10 +19,16 @@ export function goodput({ record }: Outcome): Figure {
   return ratio(workloadOperations(record).filter(isAnswered).length, windowOf(record).seconds);
 }
 
+/** How many queries had arrived at the origin at a time. A sampled run lists millions, so this uses a binary search. */
+export function queriesUntil({ origin }: RunRecord, untilUs: number): number {
+  return countWhile(origin?.arrivalsUs ?? [], (atUs) => atUs <= untilUs);
+}
+
 export function originLoad({ record }: Outcome): Figure {
   if (record.origin === undefined || record.plan.origin === undefined) return ratio(0, 0);
   const { fromUs, untilUs, seconds } = windowOf(record);
-  return ratio(record.origin.arrivalsUs.filter((atUs) => atUs >= fromUs && atUs <= untilUs).length, seconds);
+  const earlierCount = countWhile(record.origin.arrivalsUs, (atUs) => atUs < fromUs);
+  return ratio(queriesUntil(record, untilUs) - earlierCount, seconds);
 }
 
 /** The most origin queries in any one second. Null if the measurement window is shorter than a second. */

@@ -1,6 +1,6 @@
 /** Goodput, latency, hit ratio and origin load over time, for one run or averaged over several. */
 import type { RunRecord } from "../../contract/invariant.ts";
-import { sumOf } from "../../kernel/collections.ts";
+import { countWhile, sumOf } from "../../kernel/collections.ts";
 import { originCapacity } from "../../world/origin/origin-settings.ts";
 import {
   dueUsOf,
@@ -73,10 +73,9 @@ export function countOverTime(record: RunRecord, intervalCount = INTERVALS_MAX):
       latencies: new Map(),
     };
   });
-  const intervalAt = (us: number): IntervalCounts | undefined =>
-    intervals[Math.floor(us / 1000 / intervalMs)];
+  const indexAt = (us: number): number => Math.floor(us / 1000 / intervalMs);
   for (const operation of operations) {
-    const interval = intervalAt(dueUsOf(operation));
+    const interval = intervals[indexAt(dueUsOf(operation))];
     if (interval === undefined) continue;
     interval.due += weight;
     if (isRead(operation)) interval.reads += weight;
@@ -86,9 +85,12 @@ export function countOverTime(record: RunRecord, intervalCount = INTERVALS_MAX):
     const latencyMs = Number(((receivedUsOf(operation) - dueUsOf(operation)) / 1000).toPrecision(2));
     interval.latencies.set(latencyMs, (interval.latencies.get(latencyMs) ?? 0) + weight);
   }
-  for (const us of record.origin?.arrivalsUs ?? []) {
-    const interval = intervalAt(us);
-    if (interval !== undefined && us >= measuredFromMs * 1000 && us <= lastDueUs) interval.originQueries++;
+  const arrivalsUs = record.origin?.arrivalsUs ?? [];
+  let counted = countWhile(arrivalsUs, (us) => us < measuredFromMs * 1000);
+  for (const [index, interval] of intervals.entries()) {
+    const untilEnd = countWhile(arrivalsUs, (us) => indexAt(us) <= index && us <= lastDueUs);
+    interval.originQueries = Math.max(0, untilEnd - counted);
+    counted += interval.originQueries;
   }
   return {
     intervalMs,

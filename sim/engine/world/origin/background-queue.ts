@@ -2,7 +2,6 @@
  * Models the origin database's queue under all of its traffic, for runs that simulate only a sample of the requests in detail. It
  * follows the rules of `origin.ts`, but a query is only a few numbers and needs no kernel event, so millions of them are cheap.
  */
-import { countWhile } from "../../kernel/collections.ts";
 import type { Draw } from "../../kernel/draw.ts";
 import { finalize, mixInt } from "../../kernel/mix.ts";
 import { latencySampler } from "../network/latency.ts";
@@ -14,6 +13,8 @@ export interface BackgroundLoad {
   readonly impatientShare: number;
   readonly patienceUs: number;
 }
+
+type RunningQuery = Record<"endUs" | "doneUs" | "givenUpUs", number>;
 
 export class BackgroundQueue {
   /** How many queries have entered the queue. `leftCount` is how many have left it, because they were started or dropped. */
@@ -34,7 +35,7 @@ export class BackgroundQueue {
   private slowdown = 1;
   private isDown = false;
   /** The running queries, sorted so that the one that ends first is last. */
-  private running: { endUs: number; doneUs: number; givenUpUs: number }[] = [];
+  private running: RunningQuery[] = [];
   /** When the caller of each waiting query gives up. The first element is for queue position `firstListed`. */
   private givenUpUs: number[] = [];
   private firstListed = 0;
@@ -124,8 +125,15 @@ export class BackgroundQueue {
 
   private occupyWorker(doneUs: number, givenUpUs: number): void {
     const endUs = Math.min(doneUs, givenUpUs);
-    const place = countWhile(this.running, (other) => other.endUs > endUs);
-    this.running.splice(place, 0, { endUs, doneUs, givenUpUs });
+    const { running } = this;
+    // This runs for every query of the full traffic, and shifting the elements here costs much less than `splice` does.
+    let place = running.length;
+    for (; place > 0; place--) {
+      const other = running[place - 1] as RunningQuery;
+      if (other.endUs > endUs) break;
+      running[place] = other;
+    }
+    running[place] = { endUs, doneUs, givenUpUs };
   }
 
   private drawArrival(): void {
