@@ -2,6 +2,7 @@
  * Detects measurements that would be worse if the run were longer. Such a measurement can prove that a required bound is missed,
  * but not that it is met.
  */
+import { measureByName } from "../../engine/check/measures/index.ts";
 import { queriesUntil, windowOf } from "../../engine/check/measures/origin.ts";
 import { recoveryPeriods } from "../../engine/check/measures/triggers.ts";
 import {
@@ -53,9 +54,6 @@ const DEVIATIONS = 3;
  * growth from empty gives a factor of 5/3.
  */
 const GROWTH_MIN = 1.2;
-/** The measures that get worse if full nodes evict values, and those that get worse if full nodes reject writes. */
-const MISSES = /^hit-ratio$|^origin-/;
-const MISSES_AND_FAILURES = /^hit-ratio$|^origin-|availability|^goodput$|^throughput$|-p\d/;
 /** The approximate size of a key and the quotes of its value. */
 const RECORD_OVERHEAD_BYTES = 8;
 
@@ -135,7 +133,11 @@ function fillingOf(measure: string, scenario: Scenario, endings: readonly RunTai
   const { cluster, workload, application, thresholds, configuration: { nodeOptions } = {} } = scenario;
   const { recordsMax = Infinity, bytesMax = Infinity, stubsMax } = { ...nodeOptions?.limits, ...thresholds };
   const evicts = stubsMax !== undefined || nodeOptions?.eviction === "lru";
-  if (application?.warm === true || !(evicts ? MISSES : MISSES_AND_FAILURES).test(measure)) return undefined;
+  // Full nodes either evict values, which causes misses, or reject writes, which also causes failures.
+  const { needs = [], countsFailures = false, quantile } = measureByName(measure) ?? {};
+  const countsMisses = measure === "hit-ratio" || needs.includes("origin");
+  const isAffected = countsMisses || (!evicts && (countsFailures || quantile !== undefined));
+  if (application?.warm === true || !isAffected) return undefined;
   const { min = 8, max = 8 } = workload.valueLength ?? {};
   const perNode = Math.min(recordsMax, bytesMax / ((min + max) / 2 + RECORD_OVERHEAD_BYTES));
   const capacity = (perNode * (cluster.machines.length - cluster.spares.length)) / cluster.replication;

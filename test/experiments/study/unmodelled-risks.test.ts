@@ -211,6 +211,7 @@ describe("three replicas, of which two are in the zone us", () => {
   test.each([
     ["us", "availability >= 99%", {}, "undecided"],
     ["n2", "write-availability >= 99%", {}, "undecided"],
+    ["us", "majority-availability >= 99%", {}, "undecided"],
     [undefined, "availability >= 99%", {}, "undecided"],
     ["us", "lost-writes = 0", {}, "undecided"],
     ["us", "lost-writes = 0", { durability: "journal" }, "met"],

@@ -50,8 +50,7 @@ const LATENCIES = [
 /** A measure whose `better` may be omitted, and then defaults to "less". */
 type Definition = Omit<Measure, "better"> & Partial<Pick<Measure, "better">>;
 
-/** All measures that policies can be compared by and that bounds can refer to. Register a new measure here. */
-const DEFINITIONS: readonly Definition[] = [
+const LATENCIES_AND_AVAILABILITY: readonly Definition[] = [
   ...LATENCIES.flatMap(([name, what, figure, needs]) =>
     percentiles(name, `${what} do not exceed, from their due time; failures rank last`, figure, needs),
   ),
@@ -83,6 +82,11 @@ const DEFINITIONS: readonly Definition[] = [
     sideAvailability("minority"),
     ["operations", "partitions"],
   ),
+];
+
+/** All measures that policies can be compared by and that bounds can refer to. Register a new measure here. */
+const DEFINITIONS: readonly Definition[] = [
+  ...LATENCIES_AND_AVAILABILITY.map((each): Definition => ({ ...each, countsFailures: true })),
   share(
     "hit-ratio",
     "Share of answered reads that found a value. With an origin, the share of all reads.",
@@ -181,6 +185,7 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ms",
     ...durationBy(recoveryUs),
     isOfRun: true,
+    countsFailures: true,
     needs: ["triggers"],
     companion: "control-with-origin",
   },
@@ -198,6 +203,7 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ms",
     figure: (outcome) => longestOutage(outcome, name === "read" ? isRead : isWrite),
     isOfRun: true,
+    countsFailures: true,
     needs: ["faults"],
   })),
   {
@@ -206,6 +212,7 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ms",
     ...durationBy(longestGapUs),
     isOfRun: true,
+    countsFailures: true,
     needs: ["faults", ...WRITES],
   },
   {
@@ -214,6 +221,7 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ops/s",
     better: "more",
     figure: throughput,
+    countsFailures: true,
     needs: ["operations"],
   },
   {
@@ -242,6 +250,7 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ops/s",
     better: "more",
     figure: goodput,
+    countsFailures: true,
     needs: ["operations"],
   },
   {
@@ -251,6 +260,7 @@ const DEFINITIONS: readonly Definition[] = [
     unit: "ms",
     ...durationBy(timeToRecoverUs),
     isOfRun: true,
+    countsFailures: true,
     needs: ["operations", "triggers"],
     companion: "control",
   },

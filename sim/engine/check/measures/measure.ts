@@ -73,6 +73,8 @@ export interface Measure {
   readonly quantile?: number;
   /** True if the measure has one value per run, so that a bound must hold in every run. */
   readonly isOfRun?: true;
+  /** True if the measure gets worse when requests fail. */
+  readonly countsFailures?: true;
   /** The features that a scenario must have for this measure to apply. */
   readonly needs?: readonly Need[];
   /** @deprecated No measure sets this any more. A measure that has no value never counts as meeting a requirement. */
@@ -86,15 +88,7 @@ export interface Measure {
 }
 
 export type Need =
-  | "operations"
-  | "faults"
-  | "triggers"
-  | "crashes"
-  | "partitions"
-  | "reads"
-  | "writes"
-  | "cpu"
-  | "origin";
+  "operations" | "faults" | "triggers" | "crashes" | "partitions" | "reads" | "writes" | "cpu" | "origin";
 
 /** Pools the figures of one or more runs into a value in the measure's unit. Returns null if they hold no evidence. */
 export function estimate(measure: Measure, figures: readonly Figure[]): number | null {
