@@ -3,8 +3,8 @@
 # For a Node.js program whose replicas elect a leader. Each new leader gets a few messages through before the next partition, and
 # replicas may lose power at that moment. Two further leaders then read everything back. The safety phase ends with the last term.
 #
-# What a service gets wrong: it forgets a vote in a restart, counts a vote from an earlier election, or commits an entry that a
-# later leader can overwrite.
+# What a service gets wrong: it forgets a vote in a restart, counts a vote or an acknowledgement from an earlier term, or commits
+# an entry that a later leader can overwrite.
 #
 # What to look at: who led each term, and which replicas its last messages reached.
 name: leaders-terms
@@ -23,7 +23,7 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 # The terms bring their own clients. Each key costs three reads at the end.
 workload: { clients: 1, operations: 0, keys: 6 }
 
-# A run has time for about six of these sequences. Those that are listed twice need luck in an election.
+# A run has time for about five of these sequences. Those that are listed twice need luck in an election.
 faults:
   - kind: term
     count: 16
@@ -32,8 +32,10 @@ faults:
       - forgotten-election
       - late-vote
       - late-vote
-      - inherited-entries
-      - inherited-entries
+      - second-candidate
+      - second-candidate
+      - late-acknowledgement
+      - late-acknowledgement
       - inherited-entries
       - diverging-logs
       - restarted-voters

@@ -11,6 +11,8 @@ const self = process.env.HOSTNAME;
 const peers = ["store-1", "store-2", "store-3"].filter((name) => name !== self);
 const ELECTION_MS = Number(process.env.ELECTION_MS ?? 500);
 const LEASE_MS = 0.8 * ELECTION_MS;
+/** Two elections must fit into this time for a response to reach its leader in a later term. */
+const CALL_MS = bug("stale-append-response") ? 5000 : 3 * ELECTION_MS;
 const BATCH = 2;
 const leaseClock = () => (bug("wall-clock-lease") ? Date.now() : performance.now());
 
@@ -35,7 +37,7 @@ function save() {
 }
 
 async function callByHttp(peer, body) {
-  const signal = AbortSignal.timeout(3 * ELECTION_MS);
+  const signal = AbortSignal.timeout(CALL_MS);
   return (await fetch(`http://${peer}/peer`, { method: "POST", body: JSON.stringify(body), signal })).json();
 }
 
@@ -50,7 +52,7 @@ udp?.on("message", (bytes, { address }) => {
 function callByUdp(peer, request) {
   const id = Math.random();
   udp.send(JSON.stringify({ id, request }), 7000, peer, () => {});
-  setTimeout(() => calls.delete(id), 3 * ELECTION_MS);
+  setTimeout(() => calls.delete(id), CALL_MS);
   return new Promise((resolve) => calls.set(id, resolve));
 }
 
@@ -113,11 +115,12 @@ async function replicate(peer) {
     entries,
     committed,
   });
-  if (response === null || role !== "leader" || term !== sentTerm) return;
+  if (response === null || role !== "leader") return;
+  if (term !== sentTerm && !(response.ok && bug("stale-append-response"))) return;
   confirmedMs.set(peer, bug("lease-from-response") ? leaseClock() : sentMs);
   const last = start + entries.length - 1;
-  next.set(peer, response.ok ? last + 1 : Math.min(response.hint, log.length));
-  if (response.ok && (log[last].term === term || bug("commits-old-term"))) commitUpTo(last);
+  next.set(peer, Math.min(response.ok ? last + 1 : response.hint, log.length));
+  if (response.ok && (log[last]?.term === term || bug("commits-old-term"))) commitUpTo(last);
   if (next.get(peer) < log.length && next.get(peer) !== start) void replicate(peer);
 }
 

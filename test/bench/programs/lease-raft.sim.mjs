@@ -20,6 +20,7 @@ export const system = defineSystem({
   variants: variantsOf({
     "vote-not-saved": ["A restart forgets the vote", "seaweedfs/raft/pull/9"],
     "stale-vote": ["A vote of an earlier term counts", "andreev-io/little-raft/issues/44"],
+    "stale-append-response": ["Calls wait for 5 s, and a response to an append of an earlier term counts"],
     "commits-old-term": [
       "An entry of an earlier term is committed by counting replicas, as in figure 8 of the Raft paper",
     ],

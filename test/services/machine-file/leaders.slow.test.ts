@@ -5,7 +5,7 @@ import { untestedIn } from "../../../sim/engine/check/untested.ts";
 import { failover } from "../../../sim/engine/plan/draw/term-patterns.ts";
 import { planOf } from "../../../sim/engine/registry/registry.ts";
 import { run } from "../../../sim/engine/run/run.ts";
-import { isTerm } from "../../../sim/engine/world/faults/term.ts";
+import { isTerm, type SequenceName } from "../../../sim/engine/world/faults/term.ts";
 import { cli } from "../../support/cli.ts";
 import { loadedScenario } from "../../support/scenario-files.ts";
 import { createServiceFiles, drawn } from "../../support/service-files.ts";
@@ -116,15 +116,37 @@ test.each([
   expect(violations.map(({ invariant }) => invariant)).toEqual(["linearizable"]);
 });
 
-test("a vote that arrives in the next election finds a candidate that counts it", async () => {
-  const policy = "./test/bench/programs/lease-raft.sim.mjs#stale-vote";
+/** Runs one sequence of terms alone. @returns the names of the violated invariants, and the stories of the terms */
+async function runSequence(policy: string, sequence: SequenceName, termCount: number, seed = 1) {
   const { registry, options } = await drawn(policy, "leaders-terms");
   const whole = loadedScenario("leaders-terms");
-  const faults = whole.faults.map((spec) => ({
-    ...spec,
-    sequences: ["late-vote"],
-    count: { min: 2, max: 2 },
-  }));
-  const plan = planOf(registry, { scenario: { ...whole, faults }, policy }, 1);
-  expect((await run(plan, options)).violations.map(({ invariant }) => invariant)).toContain("linearizable");
+  const count = { min: termCount, max: termCount };
+  const faults = whole.faults.map((spec) => ({ ...spec, sequences: [sequence], count }));
+  const plan = planOf(registry, { scenario: { ...whole, faults }, policy }, seed);
+  const { violations, record } = await run(plan, options);
+  return {
+    violated: violations.map(({ invariant }) => invariant),
+    stories: record.plan.faults.filter(isTerm).map(({ story = "" }) => story),
+  };
+}
+
+const variantOf = (program: string, variant: string): string =>
+  `./test/bench/programs/${program}.sim.mjs#${variant}`;
+
+test.each([
+  ["late-vote", "stale-vote", "lease-raft", 2, 1],
+  ["inherited-entries", "commits-old-term", "lease-raft", 4, 7],
+  ["late-acknowledgement", "stale-append-response", "lease-raft", 5, 1],
+  ["second-candidate", "vote-cleared", "raft", 3, 1],
+] as const)("the sequence of terms %s finds the bug %s", async (sequence, bug, program, termCount, seed) => {
+  const { violated } = await runSequence(variantOf(program, bug), sequence, termCount, seed);
+  expect(violated).toContain("linearizable");
+});
+
+test("a correct leader returns to office, receives an acknowledgement from its earlier term, and ignores it", async () => {
+  const policy = variantOf("lease-raft", "correct");
+  const { violated, stories } = await runSequence(policy, "late-acknowledgement", 5);
+  const leader = /(\S+) became leader; an acknowledgement from \S+ was held back/.exec(stories[1] ?? "")?.[1];
+  expect(stories[4]).toContain(`${leader} could not send; the old acknowledgement was released`);
+  expect(violated).toEqual([]);
 });

@@ -271,24 +271,52 @@ const rivals: DrawPattern = (drawn, keys) => ({
   waiting: ["peer", "rival"],
 });
 
-/** Like `unheard`, and the old leader gets several writes to one key that it cannot replicate. */
-const stranded: DrawPattern = (drawn, keys, draw) => {
+/** Sends the old leader more writes to one key than fit into a small batch. It cannot replicate them. */
+function strandedWrites(keys: KeyRotation): TermSession[] {
   const call = write("leader", keys);
-  const old = Array.from({ length: draw.pick("count", [3, 5, 9, 9]) }, (): TermSession => ["start", call]);
+  return Array.from({ length: 12 }, () => ["start", call]);
+}
+
+/** Like `unheard`, and the old leader's log becomes the longest. So the old leader wins the next election. */
+const stranded: DrawPattern = (drawn, keys, draw) => {
+  const old = strandedWrites(keys);
   const { fault, sessions } = unheard(drawn, keys, draw);
   return { fault, sessions: [...old, ...sessions] };
 };
 
-/** The leader may replicate only the first entries that it has from an earlier term, as in figure 8 of the Raft paper. */
-const inheriting: DrawPattern = (drawn, keys, draw) => ({
-  fault: { ...failover(drawn), lingerMs: LINGER_MS, messages: draw.pick("messages", [4, 4, 6, 8, 12, 80]) },
-  sessions: keys.latest(2).map((key) => ["elected", { at: "leader", key, afterMs: 50 }]),
-});
+/** The new leader reads the latest keys. The reads wait briefly, because a leader may reject them until it has committed an entry. */
+const reading =
+  (fields: Partial<TermFault> = {}): DrawPattern =>
+  (drawn, keys) => ({
+    fault: { ...failover(drawn), ...fields },
+    sessions: keys.latest(2).map((key) => ["elected", { at: "leader", key, afterMs: 50 }]),
+  });
 
-/** The new leader reads the latest keys. */
-const reading: DrawPattern = (drawn, keys) => ({
-  fault: failover(drawn),
-  sessions: reads("elected", "leader", keys.latest(2)),
+/**
+ * The leader may replicate only the first entries that it has from an earlier term, as in figure 8 of the Raft paper. Some terms
+ * last until the reads have ended, because a leader that appends no entry of its own can serve the old ones for a long time.
+ */
+const inheriting: DrawPattern = (drawn, keys, draw) => {
+  const limit = draw.uniform("limit") < 0.8 ? { acknowledgements: 1 } : { messages: UNTIL_RESPONSE };
+  return reading({ ...limit, lingerMs: LINGER_MS })(drawn, keys, draw);
+};
+
+/** The new leader overwrites the log of the deposed one, which then returns to office. */
+const OVERWRITES_DEPOSED = { heals: true, favorsDeposed: true };
+
+/** The acknowledgement of some inherited entries is held back. If the batches are small, a later one covers more entries. */
+const unacknowledged: DrawPattern = (drawn, _, draw) => {
+  const acknowledgements = draw.pick("acknowledgements", [1, 4]);
+  return {
+    fault: { ...failover(drawn), acknowledgements, lateAcknowledgement: "held", lingerMs: LINGER_MS },
+    sessions: [],
+  };
+};
+
+/** The leader cannot replicate its writes, and receives an acknowledgement from its earlier term. Its successor reads them. */
+const misled: DrawPattern = (drawn, keys) => ({
+  fault: { ...failover(drawn), lateAcknowledgement: "released" },
+  sessions: [...strandedWrites(keys), ...reads("elected", "leader", keys.latest(1))],
 });
 
 /** A candidate may win on a vote from its previous election, and nobody hears of that. */
@@ -340,8 +368,16 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
     scoped(unfinished([1, 2, 2, 3]), "writes-all"),
     scoped(thenRestart(replacing, "leader"), "writes-one"),
   ],
-  "inherited-entries": [stranded, inheriting, reading, reading],
+  "inherited-entries": [stranded, inheriting, reading({ ...OVERWRITES_DEPOSED, lingerMs: 100 }), reading()],
   "late-vote": [thenRestart(lateVote, "leader"), competing],
+  "late-acknowledgement": [stranded, unacknowledged, leaderWrites(OVERWRITES_DEPOSED), unheard, misled],
+  // The old leader restarts and campaigns in the winner's term. Its request arrives after the winner's first message, which the
+  // voter rejects because its log lags. So only the voter's memory of its vote prevents a second leader.
+  "second-candidate": [
+    thenRestart(unfinished([UNTIL_RESPONSE]), "peer"),
+    leaderWrites({ messages: 1, delays: true }),
+    competing,
+  ],
 };
 
 /**

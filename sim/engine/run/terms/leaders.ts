@@ -21,6 +21,10 @@ export function cutLink(a: string, b: string): Cut {
   };
 }
 
+export function cutOff(machine: string): Cut {
+  return { matches: (from, to) => (from === machine) !== (to === machine), text: `${machine} was cut off` };
+}
+
 export class Leaders {
   private readonly simulation: Simulation;
   private latest: string | undefined;
@@ -70,7 +74,9 @@ export class Leaders {
     const followers = this.followers(fault);
     const peer = followers[0] ?? fault.order[0] ?? "";
     const rival = followers.at(-1) ?? peer;
-    return { leader: this.latest ?? rival, deposed: this.deposed ?? peer, peer, rival };
+    const deposed = this.deposed ?? peer;
+    const voter = followers.find((machine) => machine !== deposed) ?? rival;
+    return { leader: this.latest ?? rival, deposed, peer, rival, voter };
   }
 
   /** Returns the network partition that the fault asks for. Null if it asks for none, or if no leader is known yet. */
@@ -78,6 +84,8 @@ export class Leaders {
     if (this.latest === undefined || fault.cut === undefined) return null;
     const { leader, peer } = this.roles(fault);
     if (fault.cut === "link") return cutLink(leader, peer);
+    if (fault.lateAcknowledgement === "released")
+      return { matches: (from, to) => from === leader && to !== leader, text: `${leader} could not send` };
     const followers = this.followers(fault).toReversed();
     const size = fault.cut === "leader" ? 1 : Math.max(1, minorityOf(followers.length + 1));
     const side = (

@@ -4,11 +4,12 @@ import { CLIENTS } from "../../contract/program-steps.ts";
 import { backgroundCause } from "../../kernel/cause.ts";
 import { groupBy } from "../../kernel/collections.ts";
 import { type During, isTerm, type TermFault } from "../../world/faults/term.ts";
+import { MessageHold } from "../../world/network/message-hold.ts";
 import { mayCrash } from "../aim/crash-permit.ts";
 import { switchFault } from "../schedule-faults.ts";
 import type { Simulation } from "../simulation.ts";
 import { delayResponse } from "./late-response.ts";
-import { cutLink, Leaders } from "./leaders.ts";
+import { cutLink, cutOff, Leaders } from "./leaders.ts";
 import { ElectionTimeout } from "./patience.ts";
 import { CaseRun } from "./run-case.ts";
 import { TermStage } from "./stage.ts";
@@ -19,12 +20,16 @@ const SLOW_DISK_FACTOR = 50;
 /** How long to wait for a sync to start, because a machine may batch its writes briefly before it syncs them. */
 const SYNC_START_MS = 1;
 const PROBE_PAUSE_MS = 100;
+/** How long a leader gets to append the writes of a term before a late acknowledgement reaches it. */
+const APPEND_MS = 60;
 
 interface SharedTermState {
   readonly remaining: TermFault[];
   readonly leaders: Leaders;
   readonly patience: ElectionTimeout;
   onSuccess?: () => void;
+  /** Holds the acknowledgement that is to arrive in a later term. */
+  hold?: MessageHold;
   /** Describes when the last term ended, such as "3 messages after n2 became leader". */
   moment: string;
 }
@@ -40,8 +45,10 @@ export function runTerms(simulation: Simulation): () => boolean {
   let hasEnded = false;
   function next(): void {
     const fault = progress.remaining.shift();
-    if (fault === undefined) hasEnded = true;
-    else if (fault.case !== undefined)
+    if (fault === undefined) {
+      progress.hold?.release();
+      hasEnded = true;
+    } else if (fault.case !== undefined)
       new CaseRun(simulation, fault, progress.leaders).schedule(fault.case, next);
     else new Term(simulation, fault, progress, next).schedule();
   }
@@ -126,6 +133,7 @@ class Term {
     if (fault.interruptsElection === true) this.startCounting();
     if (fault.lateResponse !== undefined)
       this.undo = delayResponse(simulation, stages.election, fault.lateResponse, leaders.roles(fault).leader);
+    if (fault.lateAcknowledgement === "released") stages.whole.after(APPEND_MS, () => this.release());
     this.awaitElection(cut !== null);
   }
 
@@ -200,10 +208,13 @@ class Term {
     const { fault } = this;
     const { network } = this.simulation.world;
     network.lift(fault);
-    if (fault.separatesLeaders !== true) return "all links worked";
-    const { leader, deposed } = this.progress.leaders.roles(fault);
-    const { matches, text } = cutLink(leader, deposed);
-    network.impose(fault, { matches, isBlocked: true });
+    if (fault.separatesLeaders !== true && fault.favorsDeposed !== true) return "all links worked";
+    const { leader, deposed, voter } = this.progress.leaders.roles(fault);
+    const { matches, text } = fault.favorsDeposed === true ? cutOff(voter) : cutLink(leader, deposed);
+    network.impose(fault, {
+      matches: (...ends) => matches(...ends) && this.mayCut(...ends),
+      isBlocked: true,
+    });
     return `only ${text}`;
   }
 
@@ -218,6 +229,35 @@ class Term {
       if (++this.messageCount === this.fault.messages) this.interrupt();
       else if (this.fault.syncing !== undefined) whole.after(SYNC_START_MS, () => this.interruptIfSyncing());
     });
+    if (this.fault.acknowledgements !== undefined) this.countAcknowledgements();
+  }
+
+  /** Unlike the number of messages, this count does not depend on how many requests a leader needs to find the end of a log. */
+  private countAcknowledgements(): void {
+    const { simulation, fault, progress } = this;
+    const { whole } = this.stages;
+    const { leader, voter } = progress.leaders.roles(fault);
+    const disk = simulation.world.disk(voter);
+    let [count, syncCount] = [0, disk.syncCount];
+    whole.listen("sends", whole.protocolMessages, (from, message) => {
+      if (from !== voter || disk.syncCount === syncCount) return;
+      syncCount = disk.syncCount;
+      if (++count !== fault.acknowledgements) return;
+      // The acknowledgement gets time to arrive, but the leader replicates nothing more.
+      const matches = (sender: string, to: string): boolean => sender === leader && this.mayCut(to);
+      simulation.world.network.impose(this, { matches, isBlocked: true });
+      whole.after(INTERRUPTION_MS, () => this.interrupt());
+      if (fault.lateAcknowledgement !== "held" || message?.hold === undefined) return;
+      message.hold((progress.hold ??= new MessageHold(simulation.kernel)));
+      this.note(`an acknowledgement from ${voter} was held back`);
+    });
+  }
+
+  private release(): void {
+    if (this.progress.hold === undefined) return;
+    this.progress.hold.release();
+    delete this.progress.hold;
+    this.note("the old acknowledgement was released");
   }
 
   private interruptIfSyncing(): void {

@@ -49,10 +49,13 @@ export class TermStage {
    * field waits for a message.
    */
   onMessage(verb: StepVerb, work: () => void): void {
+    this.listen(verb, this.protocolMessages, () => this.after(0, work));
+  }
+
+  get protocolMessages(): string[] {
+    if (hasRule(this.simulation.plan, "program-leaders")) return [REPLICA_MESSAGE];
     const { messages = [], backgroundMessages } = this.simulation.system;
-    const names = messages.filter((name) => backgroundMessages?.has(name) !== true);
-    const isOfProgram = hasRule(this.simulation.plan, "program-leaders");
-    this.listen(verb, isOfProgram ? [REPLICA_MESSAGE] : names, () => this.after(0, work));
+    return messages.filter((name) => backgroundMessages?.has(name) !== true);
   }
 
   /** Calls `work` in the middle of the event in which a step happens, so that it can still hold the message. */

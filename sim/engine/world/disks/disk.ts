@@ -134,6 +134,7 @@ export class SimulatedDisk {
   /** When the last blocking sync ends. */
   blockedUntilUs = 0;
   capacityBytes = Infinity;
+  syncCount = 0;
   private number = 1;
   /**
    * Saved disk images: backups, keyed by the fault that made them, and disks of earlier clusters, keyed by how often that cluster
@@ -356,6 +357,7 @@ export class SimulatedDisk {
 
   private countSync(): void {
     this.statistics.syncs++;
+    this.syncCount++;
     this.host.cpu?.sync();
   }
 

@@ -11,7 +11,7 @@ import { simpleCaseSchema } from "./simple-case.ts";
 
 export const MESSAGES_MAX = 1000;
 const termId = z.string().min(1).max(64);
-const role = z.enum(["leader", "deposed", "peer", "rival"]);
+const role = z.enum(["leader", "deposed", "peer", "rival", "voter"]);
 
 /**
  * The schema of an operation's `during` field, which ties it to a `term` fault. The operation is not sent if the plan has no such
@@ -21,7 +21,7 @@ export const duringSchema = z.strictObject({
   term: termId,
   /** When the operation is sent: at the `start` of the term, repeatedly while `electing`, or once a leader is `elected`. */
   stage: z.enum(["start", "electing", "elected"]),
-  /** The machine to call: the latest leader, the leader before it, or one of two other members. */
+  /** The machine to call: the latest leader, the leader before it, one of two other members, or a `voter`, which is neither leader. */
   at: role,
 });
 
@@ -47,6 +47,8 @@ const SEQUENCE_NAMES = [
   "abandoned-write",
   "inherited-entries",
   "late-vote",
+  "late-acknowledgement",
+  "second-candidate",
 ] as const;
 
 export type SequenceName = (typeof SEQUENCE_NAMES)[number];
@@ -125,6 +127,8 @@ export const term = defineFault({
     heals: z.boolean().optional(),
     /** When the partition heals, the link between the old and the new leader stays cut, so both compete for the same followers. */
     separatesLeaders: z.boolean().optional(),
+    /** When the partition heals, the `voter` is cut off. The deposed leader then has the better log, and wins the next election. */
+    favorsDeposed: z.boolean().optional(),
     /** In a program, the response to this request of the first candidate arrives only in its next election. A pre-vote is request 1. */
     lateResponse: z.int().min(1).max(MESSAGES_MAX).optional(),
     slowDisks: z.array(machineName).optional(),
@@ -136,6 +140,10 @@ export const term = defineFault({
     messages: z.int().min(0).max(MESSAGES_MAX).optional(),
     /** The term ends when this many operations have succeeded since the election. Those that began in earlier terms count too. */
     responses: z.int().min(1).max(MESSAGES_MAX).optional(),
+    /** The term ends with this many acknowledgements. An acknowledgement is the first message of the `voter` after a disk sync. */
+    acknowledgements: z.int().min(1).max(MESSAGES_MAX).optional(),
+    /** With `held`, the last acknowledgement waits for a term with `released`, whose partition lets messages reach the leader. */
+    lateAcknowledgement: z.enum(["held", "released"]).optional(),
     /** The term ends at the first message after which this many machines are waiting for their disks. */
     syncing: z.int().min(1).max(MESSAGES_MAX).optional(),
     /**
