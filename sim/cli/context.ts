@@ -8,6 +8,7 @@ import { wrap } from "../campaign/report/text/wrap.ts";
 import { FullDiskError, watchForFullDisk } from "../engine/files/full-disk.ts";
 import { guardStream } from "../engine/files/output.ts";
 import { WorkerStartError } from "../engine/threads/worker-start-error.ts";
+import type { Registry } from "../engine/registry/registry.ts";
 import { EXIT, type ExitCode } from "./exit-code.ts";
 import { beginNotes, takeHeldNotes } from "./notes.ts";
 import { UsageError } from "./usage-error.ts";
@@ -32,6 +33,12 @@ const WIDTH_MIN = 40;
 export function pageFor(stream: Stream, env: NodeJS.ProcessEnv): Page {
   const width = stream.columns > 0 ? stream.columns : Number(env["COLUMNS"]) || WIDTH_USUAL;
   return { width: Math.max(WIDTH_MIN, width), style: createStyle(hasColours(stream, env)) };
+}
+
+/** Adds the descriptions of a registry's checks to the output settings. */
+export function withChecks(page: Page, { invariants, systems }: Registry): Page {
+  const all = [...invariants, ...systems.flatMap((system) => system.invariants ?? [])];
+  return { ...page, checkSummaries: new Map(all.map(({ name, summary }) => [name, summary])) };
 }
 
 /** The output settings of a command that answers on one screen unless `--full` is given. */

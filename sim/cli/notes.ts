@@ -1,5 +1,6 @@
 /** Prints the notes on what can and cannot be tested in a user's service. A service may have more than fit on a screen. */
 import type { Page } from "../campaign/report/text/page.ts";
+import { SCREEN } from "../campaign/report/text/screen.ts";
 import { counted } from "../campaign/report/text/units.ts";
 import { visible } from "../campaign/report/text/visible.ts";
 import { bulleted, wrap } from "../campaign/report/text/wrap.ts";
@@ -19,7 +20,9 @@ export function beginNotes(isBrief: boolean): void {
 /** Prints a note once per command, however often its system is loaded. */
 export function printNote(stream: NodeJS.WritableStream, note: string): void {
   if (notes.seen.has(note)) return;
-  if (notes.held === null || notes.seen.size === 0) stream.write(`${visible(note)}\n`);
+  if (notes.held === null) stream.write(`${visible(note)}\n`);
+  else if (notes.seen.size === 0)
+    stream.write(`${wrap(visible(outputText(note)), SCREEN.width).join("\n")}\n`);
   else notes.held.push(note);
   notes.seen.add(note);
 }

@@ -30,8 +30,8 @@ export function progressText(progress: CampaignProgress, budgetLeftMs = Infinity
   const leftMs = Math.max(0, Math.min(budgetLeftMs, neededMs));
   const left = Number.isFinite(leftMs) ? `, ${span(leftMs)} left` : "";
   const [bar, total] = isEndless ? ["", ""] : [progressBar(progress), ` of ${count(seedsTotal)}`];
-  const now = visible(`${job.scenario.name} under ${subjectName(job.policy)}`);
-  return `${bar}${count(seedsDone)}${total} runs${speed}${left}, ${count(violatingSeeds)} with violations; now ${now}`;
+  const now = visible(`${job.scenario.name} (${subjectName(job.policy)})`);
+  return `${bar}${count(seedsDone)}${total} runs done${speed}${left}, ${count(violatingSeeds)} with violations; running ${now}`;
 }
 
 /** The warning for a run that is so slow that it will hit the run limit before it finishes. */

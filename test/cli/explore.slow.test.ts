@@ -78,7 +78,7 @@ describe("the explore command", () => {
     const cwd = folderWith({ "small.yaml": SMALL, "other.yaml": SMALL });
     const { code, stdout } = await cli(["explore", "small.yaml", "other.yaml"], { cwd });
     expect(code).toBe(0);
-    expect(linesOf(stdout).filter((line) => line === "Assumptions of small")).toHaveLength(2);
+    expect(linesOf(stdout).filter((line) => line === "Assumptions of the study small")).toHaveLength(2);
   });
 
   test.runIf(isFull)(

@@ -57,7 +57,7 @@ describe("cache-sim run without a scenario argument", () => {
     expect(code).toBe(0);
     expect(stdout).toMatch(/^stormy +naive +3 .* expected/m);
     expect(stdout).toMatch(/^stormy +abd +3 .* clean$/m);
-    expect(stdout).toMatch(/^\d plans? in reports\/ to edit and replay /m);
+    expect(stdout).toMatch(/^Saved the input of \d runs? in reports\/, to edit and replay$/m);
     expect(readdirSync(join(cwd, "reports")).every((name) => name.endsWith(".plan.json"))).toBe(true);
   });
 

@@ -21,10 +21,12 @@ describe("a campaign", () => {
     expect(lines.at(-1)).toMatch(/^ {2}npx cache-sim replay /);
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
     expect(header).toMatch(/scenario +policy +seeds +operations +verdict +violations/);
-    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +not promised by the policy/);
+    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +of checks not promised by the policy/);
     const clean = rest.flatMap((line) => /^partition-heal +(\S+) .* clean$/.exec(line)?.[1] ?? []);
     expect(clean).toEqual(["abd", "paxos", "multi-paxos"]);
-    expect(stdout).toMatch(/^Evidence: [\d,]+ checks of \d+ guarantees; [\d,]+ reads returned a value/m);
+    expect(stdout).toMatch(
+      /^Evidence: \d+ guarantees checked [\d,]+ times in total, and [\d,]+ reads found/m,
+    );
     expect(verdictOf(stdout)).toMatch(/^OK: no unexpected violation; 16 runs, 5 m \d+ s of virtual time in/);
 
     const command = /npx cache-sim (replay \S+ --policy naive --seed \d+)/.exec(stdout)?.[1] ?? "";

@@ -30,7 +30,7 @@ describe("cache-sim shrink", () => {
   test.runIf(isFull)("prints progress when piped, as explain does", async () => {
     const options = { cwd: emptyFolder(), hasProgress: true };
     const shrunk = await cli(["shrink", ...FAILURE, "--out", "small.plan.json"], options);
-    expect(shrunk.stderr).toMatch(/^shrinking: \d+ operations/);
+    expect(shrunk.stderr).toMatch(/^shrinking: the run now has \d+ operations/);
     expect((await cli(["explain", "small.plan.json"], options)).stderr).toMatch(/^explaining: /);
   });
 
@@ -158,7 +158,7 @@ describe("cache-sim shrink", () => {
     const args = ["shrink", ...FAILURE, "--candidates", "3", "--out", "file/small.plan.json"];
     const { code, stdout, stderr } = await cli(args, { cwd });
     expect(code).toBe(2);
-    expect(stdout).toMatch(/NOT MINIMAL: the limit on plans to try was reached/);
+    expect(stdout).toMatch(/NOT MINIMAL: the limit on smaller runs to try was reached/);
     expect(linesOf(stderr)).toEqual([expect.stringMatching(/^cannot write file\/small\.plan\.json: /)]);
   });
 });

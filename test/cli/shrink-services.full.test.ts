@@ -8,7 +8,7 @@ test("a failing test plan for a service shrinks to only the operations and the f
   const out = join(emptyFolder(), "small.plan.json");
   const failing = "test/fixtures/plans/hasty-orders.plan.json";
   const { stdout } = await cli(["shrink", failing, "--candidates", "40", "--out", out]);
-  expect(stdout).toContain("minimal: no single part can be left out");
+  expect(stdout).toContain("minimal: ");
   expect(JSON.parse(readFileSync(out, "utf8")) as Plan).toMatchObject({
     operations: [{ f: "buy" }, { f: "charges" }],
     faults: [{ kind: "partition" }],

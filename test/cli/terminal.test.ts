@@ -60,7 +60,7 @@ describe("progress", () => {
     const { stream, text } = fakeStream({ isTTY: true, columns: 50 });
     const progress = createStatusLine(stream);
     progress.show(progressText(at(1000)));
-    expect(text().startsWith("\r\u001b[K500 of 2,800 runs, 500/s, 4.6 s left")).toBe(true);
+    expect(text().startsWith("\r\u001b[K500 of 2,800 runs done, 500/s, 4.6 s left")).toBe(true);
     expect(text().length).toBeLessThan(50 + 4);
     progress.clear();
     progress.clear();
@@ -81,9 +81,9 @@ describe("progress", () => {
   });
 
   test("of a campaign shows its run rate and the time left", () => {
-    expect(progressText(at(1_000_000), 28_000)).toMatch(/^500 of 2,800 runs, 28\.0 s left, /);
+    expect(progressText(at(1_000_000), 28_000)).toMatch(/^500 of 2,800 runs done, 28\.0 s left, /);
     expect(progressText(at(10_000))).toBe(
-      "500 of 2,800 runs, 50/s, 46.0 s left, 12 with violations; now partition-heal under naive",
+      "500 of 2,800 runs done, 50/s, 46.0 s left, 12 with violations; running partition-heal (naive)",
     );
   });
 });

@@ -24,7 +24,7 @@ export interface CliOptions {
 }
 
 const PROGRESS =
-  /^(?:shrinking:|explaining:|.* \(\d+ s\)$|replaying [\d,]+|[\d,]+ of [\d,]+ runs\b|.* failed: npx cache-sim replay).*\n/gm;
+  /^(?:shrinking:|explaining:|.* \(\d+ s\)$|replaying [\d,]+|[\d,]+ of [\d,]+ runs\b|.* failed: npx cache-sim replay|A run failed .*\n).*\n/gm;
 
 /**
  * Runs a command in a process that earlier commands have warmed up. The command gets a new process if it has `onOutput` or its

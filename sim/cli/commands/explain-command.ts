@@ -15,7 +15,7 @@ import type { FailureExplanation, FailureSteps } from "../../campaign/explain/ex
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import { optionsFor } from "../../engine/registry/registry.ts";
 import { explainWatched } from "../../campaign/search/watched-trials.ts";
-import { type CliContext, printLines, screenFor, toAction } from "../context.ts";
+import { type CliContext, printLines, screenFor, toAction, withChecks } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { loadReplayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
@@ -37,7 +37,7 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   const { system } = optionsFor(registry, plan);
   const reporter = await reporterFor<CallReporter>(system);
   const describe = describerOf(system);
-  const page = screenFor(process, flags);
+  const page = withChecks(screenFor(process, flags), registry);
   const withoutSecrets = <Steps extends FailureSteps>(steps: Steps): Steps =>
     steps.callStory === undefined
       ? steps
@@ -102,12 +102,13 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
   // `verify` needs a saved plan that records its failure, so any other plan is shrunk first.
   const [text, command] =
     savedFailureOf(plan) === undefined
-      ? ["A smaller run has a shorter explanation:", replayLine(word, flags).replace(" replay ", " shrink ")]
+      ? ["To reduce the run and save it:", replayLine(word, flags).replace(" replay ", " shrink ")]
       : [
           "After you have changed the code, check your fix:",
           commandLine(["npx", "cache-sim", "verify", word]),
         ];
-  const verdict = `${why === null ? "FAILED: an unexpected failure" : "Verdict: an expected violation"} (${visible(shown.violation.invariant)}).`;
+  // The exit code says that the explanation succeeded, so this line must not read as a failure of the command.
+  const verdict = `Explained above: ${why === null ? "an unexpected failure" : "an expected violation"} (${visible(shown.violation.invariant)}).`;
   if (isBrief) printLines(stdout, ["", page.style.strong(verdict), ...nextLines(text, command, page)]);
   if (flags.html === undefined) return EXIT.ok;
   const options = { registry, command: replayLine(word, flags) };

@@ -47,7 +47,7 @@ import { requireEnd } from "../../campaign/search/require-end.ts";
 import { type RecordedTwice, recordTwice } from "../../engine/trace/determinism.ts";
 import { type LoadedTrace, looksLikeTrace, readTrace } from "../../engine/trace/load-trace.ts";
 import { type Replay, replay } from "../../engine/trace/replay.ts";
-import { type CliContext, printLines, printText, screenFor } from "../context.ts";
+import { type CliContext, printLines, printText, screenFor, withChecks } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { catchInterrupt } from "../interrupt.ts";
 import { knownNames } from "../known.ts";
@@ -161,7 +161,8 @@ export async function replayPlan(
   const shown = withoutSecrets(replayed);
   const views = viewLines(shown, flags, page);
   const log = flags.log ?? (flags.full ? "violation" : "none");
-  const report = (): string[] => renderReplay(shown, reruns.plainDigest, whyExpected, log, page);
+  const report = (): string[] =>
+    renderReplay(shown, reruns.plainDigest, whyExpected, log, withChecks(page, registry));
   if (flags.json) process.stdout.write(`${storyJson(shown, whyExpected, flags.print === "calls")}\n`);
   else if (flags.step) await stepThrough(process, shown, whyExpected);
   else printLines(process.stdout, views ?? (flags.open ? [runTitle(replayed, page)] : report()));

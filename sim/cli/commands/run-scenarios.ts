@@ -20,7 +20,7 @@ import {
   documentFindings,
   documentOf,
 } from "../../campaign/search/document/document.ts";
-import { type CliContext, pageFor, printLines, screenFor, silencing } from "../context.ts";
+import { type CliContext, pageFor, printLines, screenFor, silencing, withChecks } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { oneSeedRemark, RANDOM_SEEDS } from "../parse/parse-seeds.ts";
 import { scenarioWordOf } from "../scenario-files.ts";
@@ -62,7 +62,7 @@ export async function runScenarios(
   prepareFolders(flags);
   const baseline = flags.baseline === undefined ? null : documentIn(flags.baseline);
   const slice = flags.shard === undefined ? flags.seeds : seedsOfShard(flags.seeds, flags.shard);
-  const page = screenFor(process, flags);
+  const page = withChecks(screenFor(process, flags), registry);
   const known = knownIn(baseline);
   const isExpected = expectedViolations(registry, flags.strict);
   const { announce, printed } = createAnnouncer(context, flags.json ? plainPage : page, isExpected, known);

@@ -99,9 +99,7 @@ export async function saveFindings(
     advice,
   );
   if (count > 0)
-    lines.push(
-      visible(`${counted(count, "plan")} in ${reports}/ to edit and replay (a plan is the input of one run)`),
-    );
+    lines.push(visible(`Saved the input of ${counted(count, "run")} in ${reports}/, to edit and replay`));
   const failuresFirst = [...new Set([...failuresIn(findings), ...findings])];
   const pages = html
     ? await keepPages(saving, failuresFirst, { isStrict: strict, runLimit }, PAGES_SHARE * timeBudget)

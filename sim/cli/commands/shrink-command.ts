@@ -16,7 +16,7 @@ import { asRegression } from "../../engine/regressions/regressions.ts";
 import { withFailure } from "../../engine/shrink/failure.ts";
 import { explainWatched, shrinkWatched } from "../../campaign/search/watched-trials.ts";
 import type { Shrinking, ShrinkOptions, Shrunk } from "../../engine/shrink/shrink.ts";
-import { type CliContext, printLines, screenFor, toAction, printText } from "../context.ts";
+import { type CliContext, printLines, screenFor, toAction, printText, withChecks } from "../context.ts";
 import { EXIT, type ExitCode } from "../exit-code.ts";
 import { loadReplayable, type Replayable } from "../load-replayable.ts";
 import { requireInvariant } from "../require-invariant.ts";
@@ -38,7 +38,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   const { plan, registry } = replayable;
   const wanted = requireInvariant(flags.invariant, process.cwd(), replayable);
   const file = targetFile(flags, plan);
-  const page = screenFor(process, flags);
+  const page = withChecks(screenFor(process, flags), registry);
   const whyExpected = reasonOf(registry, plan, false);
   const work = beginWork(context, "at once");
   const shrinking = await shrinkEnding(plan, {

@@ -19,7 +19,7 @@ export function skippingUnchanged({ process }: CliContext, job: Job, unchanged: 
       : "no earlier search with --changed is known to have passed them";
   const why = seeds.size === pairs.length ? "" : `, since ${unchanged.why ?? whyElse}`;
   const amount = `${count(pairs.length - seeds.size)} of ${count(pairs.length)}`;
-  const survey = trials.code?.isRenewed === true ? "; the earlier survey still holds" : "";
+  const survey = trials.code?.isRenewed === true ? "; the earlier analysis of the requests still holds" : "";
   printText(process.stderr, `${policy}: ${scenario}: --changed searches ${amount}${why}${survey}`);
   const marked = pairs.map((each, at) => (seeds.has(at + 1) ? { ...each, isUnchanged: true } : each));
   return { ...job, trials: { ...trials, pairs: marked } };

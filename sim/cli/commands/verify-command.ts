@@ -75,7 +75,7 @@ async function verifyFindings(
   try {
     for (const saved of wanted) {
       const { id, plan, original } = saved;
-      work.show(`verifying ${id}, ${findings.length + 1} of ${wanted.length}`);
+      work.show(`verifying the fix of finding ${id} (${findings.length + 1} of ${wanted.length})`);
       const others = known.filter(
         ([other, { policy }]) => other !== id && isSameSubject(policy, plan.policy),
       );

@@ -30,8 +30,8 @@ export function renderCallStory(story: CallStory, page: Page): string[] {
     ...(folded === 0 ? [] : [style.faint(`--full shows ${counted(folded, "more step")}`)]),
   ];
   // The observation comes first by default, because the end of the story is cut if the screen is full.
-  if (isBrief)
-    return [...finding, style.strong("What happened (time in ms, machine, request, source line):"), ...table];
+  const title = "What happened (time in ms, machine, request, source line; c1#2 is request 2 of client c1):";
+  if (isBrief) return [...finding, style.strong(title), ...table];
   return [
     style.strong(`Calls that match the violation, by time ${order} in ms (replay --print calls lists all)`),
     ...table,

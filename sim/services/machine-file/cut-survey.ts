@@ -62,7 +62,7 @@ export function cutShort(surveyor: Surveyor, surveyKey: EntryKey, leftMs: () => 
       );
     if (leftOut.length === 0) return catalogs;
     const labels = leftOut.map(options.labelOf);
-    const advice = `${wasLate ? "the next run picks other operations, and " : ""}a larger budget covers all operations and saves that survey for later runs`;
+    const advice = `${wasLate ? "the next run picks other operations, and " : ""}a larger --time-budget covers all operations, and later runs reuse that work`;
     return catalogs.map((catalog) => ({
       ...catalog,
       isCut: true,

@@ -18,6 +18,7 @@ const UNTESTED_PAIRS =
   "Not tried, since they never overlapped or gave no stable result in sequence: some pairs with ";
 /** Reported as untested if some runs skip the service's first startup by beginning from its saved state. */
 const FIRST_START = "bugs in the first start";
+const SCALE_OUT_BUGS = "scale-out bugs";
 
 /** Summarizes each variant of the system across all scenarios. Empty for systems that are not services. */
 export function listedTested(rows: readonly CampaignRow[]): ListedTested[] {
@@ -210,7 +211,7 @@ const HEADLINE_PARTS: readonly Part<Searched>[] = [
   ({ searchedWriteCount, notSearched = [] }, isBrief) =>
     searchedWriteCount === undefined
       ? null
-      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)} ${isBrief ? "routes" : "(sign-ups, logins and account deletions are usually not counted)"}`,
+      : `Writes searched: ${count(searchedWriteCount)} of ${count(searchedWriteCount + notSearched.length)} ${isBrief ? "routes that change data" : "(sign-ups, logins and account deletions are usually not counted)"}`,
   ({ notSearched }) => ({ title: "Not searched: ", names: notSearched }),
 ];
 
@@ -226,15 +227,15 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
     );
     return `Routes that read a table and then write it: raced ${count(raced.length)} of ${count(obligations.length)} (counted once for each table)`;
   },
-  ({ races }) => ({
-    title: "Not raced: ",
+  ({ races }, isBrief) => ({
+    title: isBrief ? "Not fully searched for races: " : "Not raced: ",
     names: [...new Set(unracedIn(races).map(({ request }) => request))],
     text: unracedIn(races)
       .map(({ request, table, why }) => `${request} on ${table}: ${why}`)
       .join("; "),
   }),
-  ({ races: { skipped = [] } = {} }) => ({
-    title: `Not raced, ${UNSURVEYED}: `,
+  ({ races: { skipped = [] } = {} }, isBrief) => ({
+    title: `${isBrief ? "Not searched for races" : "Not raced"}, ${UNSURVEYED}: `,
     names: [...new Set(skipped.flatMap(({ request, why }) => (why === UNSURVEYED ? request : [])))],
   }),
   ({ faults }, isBrief) =>
@@ -275,9 +276,14 @@ const PARTS: readonly Part<ListedTested & ReturnType<typeof neverWorkedIn>>[] = 
     ];
     return { title: "Looked for: ", names: names.length === 0 ? ["nothing"] : names };
   },
-  ({ notLookedFor, invariants }) => ({
+  ({ notLookedFor, invariants, scaleOut }, isBrief) => ({
     title: `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: `,
-    names: notLookedFor,
+    names: notLookedFor.filter((kind) => !isBrief || scaleOut !== undefined || kind !== SCALE_OUT_BUGS),
+  }),
+  ({ notLookedFor, scaleOut }, isBrief) => ({
+    title: "Not looked for: ",
+    names: isBrief && scaleOut === undefined ? notLookedFor.filter((kind) => kind === SCALE_OUT_BUGS) : [],
+    text: "bugs that need two instances of the service, as the scenario scale-out did not run",
   }),
 ];
 

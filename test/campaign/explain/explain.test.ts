@@ -81,7 +81,7 @@ describe("the explanation of a failing plan", () => {
   });
 
   test("describes in sentences which nodes an operation reached and which message was corrupted", () => {
-    expect(text).toContain("c2#6 on n2 gives up: indeterminate (deadline); by then n1 had been asked");
+    expect(text).toContain("c2#6 on n2 gives up: indeterminate (deadline); by then it had reached n1");
     expect(text).toContain("DAMAGED on the way from n1 to n2 (c2#7): bit 0 flipped");
   });
 
@@ -99,7 +99,7 @@ describe("the explanation of a failing plan", () => {
     const send = explanation.jumpEvent;
     expect(send).toMatchObject({ kind: "net.send", machine: "n1", activity: "c2#7" });
     expect(noReturn).toEqual({ atUs: 1_050_008, event: send?.event });
-    expect(decision).toContain("with one choice: whether a message from n1 to n2 is damaged");
+    expect(decision).toContain("with one random choice: whether a message from n1 to n2 is damaged");
     expect(decision).toMatch(/Here the \d+\w+ message from n1 to n2 \(#\d+\) is damaged\./);
     expect(decision).toContain(`#${send?.event}: n1 sends to n2 a write acknowledgement (c2#7)`);
     expect(decision).toMatch(/set "net\/n1>n2\/corrupt c2#7 0" under "choices" .* it was 0\.9\./);

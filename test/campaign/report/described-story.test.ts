@@ -41,6 +41,20 @@ test("an explanation collapses three deliveries of one message into one step, bu
   ]);
 });
 
+test("a partition that is among the first steps says when it ends, although its end is not among them", () => {
+  const data = { kind: "partition", shape: "halves", left: ["n1"], right: ["n2"] };
+  const fault = (event: number, kind: string): StoryStep => ({
+    ...lost(event, ""),
+    kind,
+    machine: null,
+    data,
+  });
+  const losses = Array.from({ length: 12 }, (_, at) => ({ ...lost(at + 3, `m${at}`), priority: at }));
+  const story = [{ ...fault(1, "fault.start"), isRequired: true }, fault(2, "fault.stop"), ...losses];
+  const { decisive } = describeStory(story, cachePlan({ operations: [] }), () => "a request");
+  expect(decisive[0]?.text).toBe("fault begins: partition: n1 | n2; it ends at 2.000 ms");
+});
+
 test.each([
   ["net/n1>n2/jitter", "how much longer than others a message from n1 to n2 takes"],
   ["net/n1>n2/cut", "in which pieces n2 reads what n1 has written"],
@@ -65,7 +79,7 @@ test.each([
   const noReturn = { odds: [before, after], jump };
   const plan = cachePlan({ operations: [] });
   expect(describeDecision({ noReturn, jumpEvent: null, plan }, () => null)).toContain(
-    `with one choice: ${words}. `,
+    `with one random choice: ${words}. `,
   );
 });
 

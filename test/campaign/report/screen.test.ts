@@ -19,7 +19,7 @@ test("a screen cuts the longest list, counts what it cut, and keeps every head",
     "item 0",
     "item 1",
     "item 2",
-    "  (4,997 more rows with --full)",
+    "  (--full shows 4,997 more rows)",
     "short",
     "item 0",
     "item 1",
@@ -65,6 +65,31 @@ test("a stale read is told in three sentences", () => {
     '  At 3.000 ms, node n1 acknowledges set k = "b".',
     '  At 5.000 ms, node n1 responds to a later get k with "a", the overwritten value.',
   ]);
+});
+
+test("a read at the same time as the write before it is not called later", () => {
+  const operations = [operation("set", "a", 0, 1), operation("set", "b", 2, 3), operation("get", "a", 3, 3)];
+  expect(told(operations)[3]).toBe(
+    '  At 3.000 ms, node n1 then responds to a get k with "a", the overwritten value.',
+  );
+});
+
+test("the default output says what a violated check requires, unless its description is only its name", () => {
+  const page = {
+    ...brief,
+    checkSummaries: new Map([
+      ["regular", "No read is stale."],
+      ["mine", "mine"],
+    ]),
+  };
+  const below = (invariant: string) =>
+    renderViolation(
+      { invariant, key: null, summary: "It broke.", operations: [], notes: [] },
+      null,
+      page,
+    ).slice(1);
+  expect(below("regular")).toEqual(["  Check: No read is stale.", "  It broke."]);
+  expect(below("mine")).toEqual(["  It broke."]);
 });
 
 test.each([

@@ -2,6 +2,7 @@
 import { expect, test } from "vitest";
 import { renderFailures, renderNew } from "../../../sim/campaign/report/campaign/failures.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
+import { groupHeading } from "../../../sim/campaign/report/campaign/group-text.ts";
 import { groupFindings } from "../../../sim/campaign/search/finding-groups.ts";
 import type { Finding } from "../../../sim/campaign/search/findings.ts";
 import { trialFinding } from "../../../sim/services/trials/results.ts";
@@ -56,6 +57,7 @@ test("a further failure takes a few lines, and does not repeat the advice of the
     "2 UNEXPECTED problems",
     "",
     "Partial failure at shop.js:1 (check all-or-none, rule rest-never-comes)",
+    "  Check: A request that meets a fault has all of its effect or none, and all if it was acknowledged.",
     "  POST /orders is half done.",
     "  The calls that led to it, in order:",
     `    fails  shop.js:9  insert into orders values ('${"x".repeat(32)}… → 57014 canceled`,
@@ -76,7 +78,7 @@ test("a bug is printed when it is first found, and the report adds only its othe
   const counts = [orders, killed, imports].map(
     (each) => renderNew(groupFindings([each]), commandOf, brief, printed).length,
   );
-  expect(counts).toEqual([9, 0, 0]);
+  expect(counts).toEqual([10, 0, 0]);
   expect(report([orders, killed, imports], printed)).toEqual([
     "",
     "The bug at shop.js:1 also affects POST /imports.",
@@ -100,7 +102,24 @@ test("a failure with a hundred long steps takes at most 20 lines of 100 columns"
   const lines = report([failure(1, "POST /orders", "rest-never-comes: orders", steps)]);
   expect(lines.length).toBeLessThanOrEqual(20);
   expect(Math.max(...lines.map(({ length }) => length))).toBe(100);
-  expect(lines).toContain("    (92 more lines with --full)");
+  expect(lines).toContain("    (--full shows 92 more steps)");
+});
+
+test("a step that was wrapped over several lines is cut or kept as a whole", () => {
+  const steps = Array.from({ length: 12 }, (_, at) => [`${at}.000  GET /${at}`, "        → 200"]).flat();
+  const lines = report([failure(1, "POST /orders", "rest-never-comes: orders", steps)]);
+  expect(lines.slice(9, 12)).toEqual([
+    "    2.000  GET /2 → 200",
+    "    3.000  GET /3 → 200",
+    "    (--full shows 4 more steps)",
+  ]);
+});
+
+test("a heading counts the runs of every scenario that has joined the failure", () => {
+  const findings = [orders, { ...orders, scenario: "crash-restart", seedCount: 2 }];
+  expect(groupHeading({ id: "", finding: orders, findings, seedCount: 1 })).toBe(
+    "shop.sim.ts: all-or-none violated in 3 runs across 2 scenarios",
+  );
 });
 
 test("of 25 failures, the default output describes 20 and counts the rest", () => {

@@ -134,7 +134,7 @@ test("the report says how many systematic fault cases ran, and names those that 
   ]);
   expect(hiddenKindsText([row])).toBe(", but only 1 of 6 simple cases ran");
   expect(caseTexts([row], false)).toEqual([
-    "Simple cases under abd: 1 of 6 ran.",
+    "Simple cases under abd: 1 of 6 ran (each is one fault at one moment).",
     "Not run under abd: c; d; e; and 1 more (see --full).",
     "Not set up under abd: b.",
   ]);

@@ -138,7 +138,11 @@ function sentences(report: StudyReport): string[] {
 describe("a policy comparison's conclusion", () => {
   test.each<[string, Estimate, string]>([
     ["lost-writes = 0", NOTHING, 'quorum has no evidence for "lost-writes = 0"'],
-    ["lost-writes <= 0", { value: 0, low: 0, high: 0.02 }, '"lost-writes <= 0" is met: 0%, at most 2%'],
+    [
+      "lost-writes <= 0",
+      { value: 0, low: 0, high: 0.02 },
+      '"lost-writes <= 0" is met: 0%, and with 95% confidence at most 2%',
+    ],
     ["read-p99 < 20ms", { ...NOTHING, failedFrom: "low" }, 'quorum misses "read-p99 < 20ms": failed'],
     [
       "read-p99 < 20ms",
@@ -168,9 +172,9 @@ describe("a policy comparison's conclusion", () => {
     const search = searchCheapest(study("read-p99 < 20ms"), report.rows, () => about(4, 12));
     const text = sentences({ ...report, search }).join("\n");
     expect(text).toMatch(
-      /^Provisional: quorum meets all bounds .* but 100 seeds cannot separate it from abd/,
+      /^Provisional: quorum meets all bounds .* but 100 seeds cannot show that it is cheaper than abd/,
     );
-    expect(text).toContain("About 1,800 seeds would separate it from abd");
+    expect(text).toContain("About 1,800 seeds would show that it is cheaper than abd");
   });
 
   test("excludes a policy that does not support the workload, and lets it dominate no other", () => {

@@ -153,7 +153,7 @@ describe("the guarantees given up by choosing one policy over another", () => {
   test("are stated with every recommendation", () => {
     const sentences = textOf(REPORT).filter((sentence) => sentence.includes("give"));
     expect(answerOf(REPORT, conductsOf(REPORT))).toEqual({
-      headline: "Provisional: plain is the cheapest that meets all bounds: 3 messages.",
+      headline: "Provisional: plain is the cheapest that meets all bounds: 3 messages per operation.",
       reasons: [
         "It can return stale values. It also gives up bounds.",
         "It has not been confirmed on fresh seeds.",

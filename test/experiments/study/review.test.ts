@@ -149,7 +149,7 @@ describe("the summary of a policy comparison", () => {
     const page = studyPage(report, { studyFile: "s.yaml", pageOf: () => null }).replaceAll("<wbr>", "");
     for (const text of [flat(screenOf(report)), studyMarkdown(report, "s.yaml"), page]) {
       for (const fact of [
-        "shipped CPU costs (error 50%), the busiest node uses 12%",
+        "busiest node uses 12% of its CPU, going by the built-in CPU costs (up to 50% off)",
         "reads 2 nodes, writes 1 node",
         "policy: abd",
         "createCache()",
@@ -168,7 +168,7 @@ describe("the summary of a policy comparison", () => {
     const lines = screenOf(report);
     expect(lines.length).toBeLessThanOrEqual(38);
     expect(lines.filter((line) => line.length > 100)).toEqual([]);
-    expect(flat(lines)).toContain("more with --full");
+    expect(flat(lines)).toMatch(/\(--full shows \d+ more assumptions\)/);
     expect(flat(screenOf(report, { isFull: true }))).toContain('Setting "s29": timing.retryMs 129ms.');
   });
 

@@ -1,7 +1,7 @@
 /** What the verdict says of the operations that did not work. */
 import { expect, test } from "vitest";
-import { testedLines } from "../../../sim/services/report/tested.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
+import { testedLines } from "../../../sim/services/report/tested.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
 
@@ -39,6 +39,12 @@ test("after only a race search, the summary lists the kinds of bugs that were no
     "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as lost writes)",
   );
   expect(lastLine("calm")).toMatch(/^Not looked for: lost writes, undone deletes, races, .*leaks/);
+});
+
+test("the default summary says why scale-out bugs were not looked for", () => {
+  expect(testedLines([rowOf([], [])], { ...plainPage, isBrief: true }).at(-1)).toBe(
+    "Not looked for: bugs that need two instances of the service, as the scenario scale-out did not run",
+  );
 });
 
 test('the summary\'s "Never sent" line names all ten unsent write routes, and only counts the unsent read', () => {

@@ -2,6 +2,7 @@
 import { outputText } from "../../../engine/files/output.ts";
 import { shortened } from "../../../engine/text/shortened.ts";
 import type { FindingStory } from "../../search/diagnosis.ts";
+import { checkSummary } from "../../trials/built-in-checks.ts";
 import { ADVICE, TRIAL_SCENARIOS } from "../../trials/trials.ts";
 import { causeSentences, causeWithNotes } from "../campaign/cause-text.ts";
 import type { Page } from "../text/page.ts";
@@ -33,6 +34,21 @@ export function searchTitle(name: string, { source, rule }: FindingStory): strin
   const place = source === null ? "" : ` at ${source.file}:${source.line}`;
   const labels = [name === search.warning ? name : `check ${name}`, ...(rule ? [`rule ${rule}`] : [])];
   return visible(`${search.finding}${place} (${labels.join(", ")})`);
+}
+
+/** Says what a check requires, below the line that names it. Empty with `--full`, and for a check without a description. */
+export function meaningLines(name: string, page: Page): string[] {
+  const summary = page.checkSummaries?.get(name) ?? checkSummary(name) ?? name;
+  return page.isBrief !== true || summary === name ? [] : paragraph(`Check: ${summary}`, page);
+}
+
+/** Rewords the internal ids in a summary. The stored summary keeps them, because fingerprints depend on its text. */
+export function withoutIds(summary: string): string {
+  return summary
+    .replace(/, life \d+,(.*; the first) is \S+, with (\S+) at/, ",$1 was logged as $2 at")
+    .replace(/ (\w+)#\d+ on \S+ \(([\d.]+)[^)]*\) of (".*"), due/, " $3 by client $1, sent at $2 ms, due")
+    .replaceAll(/(?<!the )\b(get|set|delete) [\w:-]+#\d+/g, "a $1")
+    .replace(/(?<=acknowledged with \d+) \(c\d+#\d+\)/, "");
 }
 
 /**
@@ -80,17 +96,27 @@ export function cutParagraph(text: string, lineCountMax: number, page: Page): st
 
 function stepLines(steps: readonly string[], countMax: number, { width, style }: Page): string[] {
   if (countMax === 0 || steps.length === 0) return [];
-  const lines = steps.map((step) => narrowed(STEP_INDENT + visible(outputText(step)), width));
+  // A step with a time may have been wrapped. Join its lines, so that a cut never falls inside a step.
+  const whole = TIMED_STEP.test(steps[0] ?? "")
+    ? steps.join("\n").replaceAll(CONTINUATION, " ").split("\n")
+    : steps;
+  const lines = whole.map((step) => narrowed(STEP_INDENT + visible(outputText(step)), width));
   const half = Math.floor(countMax / 2);
   const cutCount = lines.length - 2 * half;
-  if (cutCount > 1)
-    lines.splice(
-      half,
-      cutCount,
-      style.faint(`${STEP_INDENT}(${counted(cutCount, "more line")} with --full)`),
-    );
-  return [`${INDENT}The calls that led to it, in order:`, ...lines];
+  const cutNote = `${STEP_INDENT}(--full shows ${counted(cutCount, "more step")})`;
+  if (cutCount > 1) lines.splice(half, cutCount, style.faint(cutNote));
+  const [, legend = ""] = LEGENDS.find(([mark]) => steps.some((step) => mark.test(step))) ?? [];
+  return [`${INDENT}The calls that led to it, in order${legend}:`, ...lines];
 }
+
+const TIMED_STEP = /^ *\d+\.\d{3} /;
+const CONTINUATION = /\n(?! *\d+\.\d{3} ) */g;
+/** What the first columns of the steps mean, by a pattern that only such steps match. */
+const LEGENDS = [
+  [TIMED_STEP, " (time in ms, machine, request number, source line)"],
+  [/^B /, " (A and B are the two requests)"],
+  [/^again /, ' (the fault is marked on the left, and "again" is the retry)'],
+] as const;
 
 /** Shortens a step's request rather than its response, which often shows the failure. */
 function narrowed(step: string, width: number): string {

@@ -24,8 +24,9 @@ function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>>
 export function renderAimedSteps(rows: readonly CampaignRow[], { width, isBrief }: Page): string[] {
   const steps = [...triedIn(rows)];
   if (steps.length === 0) return [];
-  const title = `Aimed faults hit ${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length} kinds of steps (messages or calls that a program sends)`;
-  if (isBrief === true) return wrap(`${title}; --full lists them.`, width);
+  const share = `${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length} kinds of`;
+  if (isBrief) return wrap(`Faults were timed to hit ${share} messages and calls (see --full).`, width);
+  const title = `Aimed faults hit ${share} steps (messages or calls that a program sends)`;
   return [
     "",
     ...wrap(`${title} (runs by effect):`, width),

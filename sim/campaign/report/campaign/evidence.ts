@@ -11,7 +11,7 @@ import { evidenceBySubject } from "../../search/findings.ts";
 import type { CampaignRow } from "../../search/ledger.ts";
 import { count, counted } from "../text/units.ts";
 
-/** Summarizes the whole campaign's evidence in one sentence. Empty for services, and for reports from earlier versions. */
+/** Summarizes the whole campaign's evidence in one or two sentences. Empty for services, and for reports from earlier versions. */
 export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   const all = [...evidenceBySubject(rows).values()];
   const guarantees = all.flatMap((each) => each.guarantees);
@@ -20,19 +20,21 @@ export function evidenceTexts(rows: readonly CampaignRow[]): string[] {
   const hits = sumOf(all, (each) => each.hits);
   const checked = sumOf(guarantees, (each) => each.checked);
   const waived = sumOf(guarantees, (each) => each.waived);
-  const reads = hits === 0 ? "" : `; ${counted(hits, "read")} returned a value`;
+  const reads = hits === 0 ? "" : `, and ${counted(hits, "read")} found a value to verify`;
   const excused =
     waived === 0
       ? ""
-      : ` Another ${count(waived)} checks were waived, because their guarantee did not apply to the run.`;
-  return [`Evidence: ${counted(checked, "check")} of ${counted(names.size, "guarantee")}${reads}.${excused}`];
+      : `Another ${counted(waived, "check")} did not count: an event such as a failover had lifted the guarantee.`;
+  const total = `${counted(names.size, "guarantee")} checked ${counted(checked, "time")} in total`;
+  return [`Evidence: ${total}${reads}.`, excused].filter((text) => text !== "");
 }
 
 /** Lists the guarantees whose checks were always waived, so that a passing campaign says nothing about them. */
-export function alwaysWaivedTexts(rows: readonly CampaignRow[]): string[] {
+export function alwaysWaivedTexts(rows: readonly CampaignRow[], isBrief = false): string[] {
   return [...evidenceBySubject(rows)].flatMap(([subject, { guarantees }]) => {
     const names = guarantees.filter(isAlwaysWaived).map(({ name }) => name);
-    return names.length === 0 ? [] : `Always waived under ${subjectName(subject)}: ${names.join(", ")}`;
+    const why = isBrief ? " (lifted, so not tested)" : "";
+    return names.length === 0 ? [] : `Always waived under ${subjectName(subject)}${why}: ${names.join(", ")}`;
   });
 }
 

@@ -9,7 +9,7 @@ import { subjectName } from "../../../engine/contract/subject.ts";
 import { routeNames } from "../../search/failure-extent.ts";
 import { trialCauseOf } from "../../search/finding-causes.ts";
 import { isCoveredBy } from "../../trials/trial-cause.ts";
-import { searchTitle, storyLines } from "../calls/finding-text.ts";
+import { meaningLines, searchTitle, storyLines, withoutIds } from "../calls/finding-text.ts";
 import { counterexampleLines } from "../run/certificate.ts";
 import { staleReadIn } from "../run/operation-story.ts";
 import { renderDivergence } from "../run/divergence.ts";
@@ -105,7 +105,7 @@ function laterLines(finding: Finding, same: readonly FindingGroup[], page: Page)
   return [
     ...also("affects", routeNames(findings), finding.violation?.route),
     ...also("occurs", findings.flatMap(faultOf), faultOf(finding)[0], tally),
-    ...also("violates", checks, finding.name),
+    ...also("violates the check", checks, finding.name),
     ...same.flatMap(groupComparisons).map((text) => `in ${text}`),
   ].flatMap((text) => wrap(visible(`The ${bugName(finding)} ${text}`), page.width));
 }
@@ -131,13 +131,13 @@ function failureLines(
   const title = isBrief && story !== null ? searchTitle(name, story) : null;
   const variant = policy === system ? "" : visible(`, variant ${subjectName(policy)}`);
   const notes = earlier.flatMap((each) => storyOf(each)?.notes ?? []);
-  const summary = isBrief ? withoutIds(finding.summary) : finding.summary;
   const isStaleRead = isBrief && story === null && violation !== null && staleReadIn(violation) !== null;
   const size = earlier.length === 0 && !isExplained ? "first" : "further";
   return [
     "",
     ...wrap(title === null ? visible(groupHeading(group)) : title + variant, page.width).map(style.bad),
-    ...(isStaleRead ? counterexampleLines(violation, page) : paragraph(summary, page)),
+    ...(earlier.some((each) => each.name === name) ? [] : meaningLines(name, page)),
+    ...(isStaleRead ? counterexampleLines(violation, page) : paragraph(summaryOf(finding, page), page)),
     ...(diagnosis === undefined || isExplained ? [] : shrunkLines(diagnosis, page)),
     ...(story === null ? [] : storyLines(name, story, page, size, notes)),
     ...(title === null ? othersLines(group, page) : []),
@@ -147,12 +147,8 @@ function failureLines(
   ];
 }
 
-/** Rewords the internal ids in a summary. The stored summary keeps them, because fingerprints depend on its text. */
-function withoutIds(summary: string): string {
-  return summary
-    .replace(/, life \d+,(.*; the first) is \S+, with (\S+) at/, ",$1 was logged as $2 at")
-    .replace(/ (\w+)#\d+ on \S+ \(([\d.]+)[^)]*\) of (".*"), due/, " $3 by client $1, sent at $2 ms, due");
-}
+const summaryOf = ({ summary }: Finding, { isBrief }: Page): string =>
+  isBrief ? withoutIds(summary) : summary;
 
 /**
  * Lists the failures that violate the same guarantee as this finding, but with a different kind of counterexample. A user's new
@@ -175,10 +171,13 @@ function otherCounterexampleLines(group: FindingGroup, replayCommand: ReplayComm
     ...others
       .slice(0, countMax)
       .flatMap(({ finding, seedCount }) => [
-        ...paragraph(`Possibly another bug, in ${counted(seedCount, "seed")}: ${finding.summary}`, page),
+        ...paragraph(
+          `Possibly another bug, in ${counted(seedCount, "seed")}: ${summaryOf(finding, page)}`,
+          page,
+        ),
         INDENT + page.style.command(replayCommand(finding)),
       ]),
-    ...(restCount > 0 ? paragraph(`--output json=FILE has ${count(restCount)} more`, page) : []),
+    ...(restCount > 0 ? paragraph(`To see ${count(restCount)} more, add --output json=FILE`, page) : []),
   ];
 }
 
@@ -193,8 +192,8 @@ function shrunkLines({ shrunk, plan, summary, example }: Diagnosis, page: Page):
   return paragraph(`Shrunk to ${size}${where}:${summary === example ? "" : ` ${summary}`}`, page);
 }
 
-function othersLines(group: FindingGroup, { style, width }: Page): string[] {
-  const others = groupOthers(group);
+function othersLines(group: FindingGroup, { style, width, isBrief }: Page): string[] {
+  const others = groupOthers(group, isBrief);
   return [...groupNotes(group), ...(others === null ? [] : [others])].flatMap((text) =>
     indented(wrap(visible(text), width - INDENT.length).map(style.faint), INDENT),
   );

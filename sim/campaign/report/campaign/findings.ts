@@ -7,13 +7,14 @@ import { type BaselineComparison, groupCompared } from "../../search/document/ba
 import type { KeptPlan } from "../../search/document/document.ts";
 import type { Operation } from "../../../engine/contract/history.ts";
 import { subjectName } from "../../../engine/contract/subject.ts";
+import { meaningLines } from "../calls/finding-text.ts";
 import { counterexampleLines } from "../run/certificate.ts";
 import { staleReadIn } from "../run/operation-story.ts";
 import { type Section, section } from "../text/screen.ts";
 import type { Page } from "../text/page.ts";
 import { count, counted, rate, span } from "../text/units.ts";
 import { visible, visibleAtMost } from "../text/visible.ts";
-import { INDENT, indented, wrap, wrapPhrases } from "../text/wrap.ts";
+import { INDENT, indented, innerPage, wrap, wrapPhrases } from "../text/wrap.ts";
 import { groupHeading } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
 import { hiddenKindsText, isOutOfTime, undecidedText } from "./verdict.ts";
@@ -29,14 +30,15 @@ export function expectedSection(
   const { style, width, isBrief } = page;
   const expected = groupFindings(findings.filter(({ isExpected }) => isExpected));
   if (expected.length === 0) return section([]);
-  const title = `${counted(expected.length, "kind")} of expected violation: the policy does not promise these invariants`;
+  const title = `${counted(expected.length, "kind")} of expected violation: the policy does not promise to pass these checks`;
   const items = expected.map((group) => {
     const heading = wrap(visible(groupHeading(group)), width - INDENT.length).map(style.notable);
-    if (isBrief === true) return indented(heading, INDENT);
+    const meaning = meaningLines(group.finding.name, innerPage(page));
+    if (isBrief === true) return indented([...heading, ...meaning], INDENT);
     const summary = visibleAtMost(group.finding.summary, width - INDENT.length);
     return [...heading, ...indented([summary, style.command(replayCommand(group.finding))], INDENT)];
   });
-  return section(["", ...wrap(title, width).map(style.strong)], items, 3, "expected violations");
+  return section(["", ...wrap(title, width).map(style.strong)], items, 3, "kinds of expected violation");
 }
 
 const OPERATIONS_MAX = 4;
@@ -114,7 +116,7 @@ export function campaignSummary(
     ? "NOTHING RUN"
     : isOutOfTime(report)
       ? "NOTHING TESTED"
-      : `OK: no unexpected violation${old}${hiddenKindsText(rows)}`;
+      : `OK: no unexpected violation${old}${hiddenKindsText(rows, page.isBrief)}`;
   const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
   const [before, after] = why === null ? ["", ""] : [`PARTIAL, ${why}; `, `. The search was PARTIAL: ${why}`];
   const verdict = `${failed.length > 0 ? notPassed + old + after : before + passed};`;

@@ -1,3 +1,4 @@
+import { sumOf } from "../../../engine/kernel/collections.ts";
 import { routeNames } from "../../search/failure-extent.ts";
 import type { FindingGroup } from "../../search/finding-groups.ts";
 import type { Finding } from "../../search/findings.ts";
@@ -14,7 +15,7 @@ export function groupTitle({ finding, findings }: FindingGroup): string {
 
 /** The terminal's heading of a group, as in "partition-heal, abd: linearizable violated in 2 of 20 seeds (first: seed 17)". */
 export function groupHeading(group: FindingGroup): string {
-  const { finding, findings, seedCount } = group;
+  const { finding, findings } = group;
   const alike = findings.filter(({ name }) => name === finding.name);
   const { scenarios, subjects } = placesOf(alike);
   const title =
@@ -23,12 +24,15 @@ export function groupHeading(group: FindingGroup): string {
     const [share, example] = seedShare(finding, alike);
     return `${title} in ${share} (${example}${example === "such as" ? "" : ":"} seed ${finding.seed})`;
   }
-  const places = scenarios.length > 1 ? ` of ${scenarios.length} scenarios` : "";
-  return `${title} in ${counted(seedCount, "run")}${places}`;
+  const places = scenarios.length > 1 ? ` across ${scenarios.length} scenarios` : "";
+  return `${title} in ${counted(runCountOf(alike), "run")}${places}`;
 }
 
+/** A group's own `seedCount` would leave out the findings that joined it because they show the same bug. */
+const runCountOf = (findings: readonly Finding[]): number => sumOf(findings, ({ seedCount }) => seedCount);
+
 /** Describes a group's failing seeds, as in "12 of 200 seeds, first 17", and their scenarios if there are several. */
-export function groupSeeds({ finding, findings, seedCount }: FindingGroup): string {
+export function groupSeeds({ finding, findings }: FindingGroup): string {
   const alike = findings.filter(({ name }) => name === finding.name);
   const here = alike.filter(
     ({ scenario, policy }) => scenario === finding.scenario && policy === finding.policy,
@@ -49,7 +53,7 @@ export function groupSeeds({ finding, findings, seedCount }: FindingGroup): stri
   ];
   // Count runs rather than seeds, because a seed that fails under two policies is counted twice.
   const unit = hasSubjects ? "run" : "seed";
-  return `${counted(seedCount, unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
+  return `${counted(runCountOf(alike), unit)} of ${places.join(" and ")}; ${place.join(" ")} ${share}`;
 }
 
 /** Lists the scenarios and the routes of a finding, if it has several, and says how it compares with the base. */
@@ -71,13 +75,14 @@ export function groupComparisons({ finding, findings }: FindingGroup): string[] 
   return [...new Set(compared.map(({ scenario, comparison }) => `${scenario}: ${comparison}`))];
 }
 
-/** Lists the group's other violated invariants with their run counts, as in "regular (45 runs)". Null if there are none. */
-export function groupOthers({ finding, findings }: FindingGroup): string | null {
+/** Lists the group's other violated invariants with their run counts, as in "regular (45 runs)". Null if there are none. The brief form only counts them. */
+export function groupOthers({ finding, findings }: FindingGroup, isBrief = false): string | null {
   const seeds = new Map<string, number>();
   for (const { name, seedCount } of findings) {
     if (name !== finding.name) seeds.set(name, (seeds.get(name) ?? 0) + seedCount);
   }
   if (seeds.size === 0) return null;
+  if (isBrief) return `${counted(seeds.size, "related check")} failed too; --full has the names.`;
   const others = [...seeds]
     .sort(([, a], [, b]) => b - a)
     .map(([name, number]) => `${name} (${counted(number, "run")})`);
@@ -89,10 +94,9 @@ function seedShare(
   { seed, seedsRun, kind }: Finding,
   alike: readonly Finding[],
 ): [share: string, example: string] {
-  const seedCount = alike.reduce((sum, each) => sum + each.seedCount, 0);
   const isFirst = alike.every((each) => seed <= each.seed);
   const which = kind === "bound" ? "worst" : isFirst ? "first" : "such as";
-  return [`${count(seedCount)} of ${count(seedsRun)} seeds`, which];
+  return [`${count(runCountOf(alike))} of ${count(seedsRun)} seeds`, which];
 }
 
 function placesOf(findings: readonly Finding[]) {

@@ -29,7 +29,7 @@ export function caseTexts(rows: readonly DocumentRow[], isFull: boolean): string
     return names.length === 0 ? [] : [`${title}: ${names.slice(0, namedMax).join("; ")}${more}.`];
   }
   return listedCases(rows).flatMap(({ policy, caseCount, ranCount, notRun, notSetUp, lostMessages }) => [
-    `Simple cases under ${subjectName(policy)}: ${ranCount} of ${caseCount} ran.`,
+    `Simple cases under ${subjectName(policy)}: ${ranCount} of ${caseCount} ran${isFull ? "" : " (each is one fault at one moment)"}.`,
     ...group(`Not run under ${subjectName(policy)}`, notRun),
     ...group(`Not set up under ${subjectName(policy)}`, notSetUp),
     ...group(`Kinds of messages lost once under ${subjectName(policy)}`, isFull ? lostMessages : []),

@@ -77,6 +77,7 @@ export function createCampaignTable(shape: TableShape, page: Page): CampaignTabl
       const below = [
         ...wrapList(named, usableWidth).map(page.style.faint),
         ...findingLines(findings, usableWidth, page),
+        ...(isBrief && findings.length === 0 && !row.isComplete && isOneLine ? ["none so far"] : []),
       ];
       const line = isOneLine
         ? tableLine([...cells, { text: below.shift() ?? "" }], columns).trimEnd()
@@ -168,7 +169,7 @@ function unseenLines({ tally }: CampaignRow, findings: readonly Finding[], { wid
   return texts.flatMap((text) => indented(wrap(text, width - INDENT.length), INDENT).map(style.notable));
 }
 
-/** Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". By default, only the unexpected ones are named. */
+/** Formats a row's findings, as in "regular failed in 3 seeds, linearizable in 180 seeds". By default, a finding is named only if it is the one unexpected finding. */
 function findingLines(findings: readonly Finding[], width: number, { style, isBrief }: Page): string[] {
   const all = seedsByName(findings);
   const named = isBrief === true ? all.filter(({ isExpected }) => !isExpected) : all;
@@ -176,8 +177,8 @@ function findingLines(findings: readonly Finding[], width: number, { style, isBr
     ({ name, seedCount, isExpected }) =>
       `${visible(name)} ${isExpected ? "in" : "failed in"} ${counted(seedCount, "seed")}`,
   );
-  if (named.length === 0 && all.length > 0) items.push("not promised by the policy");
-  if (isBrief === true && items.length > 2) items.splice(1, Infinity, `and ${items.length - 1} more checks`);
+  if (named.length === 0 && all.length > 0) items.push("of checks not promised by the policy");
+  if (isBrief === true && items.length > 1) items.splice(0, Infinity, `${items.length} checks failed`);
   return wrapList(items, width)
     .flatMap((line) => wrap(line, width))
     .map((line) => line.replaceAll(/\bfailed\b/g, style.bad));

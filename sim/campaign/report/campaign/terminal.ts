@@ -93,7 +93,7 @@ export function renderCampaign(options: TerminalOptions, page: Page, details?: R
       [],
       hasFigures ? evidence.map((text) => lines(text).map(style.faint)) : [],
       2,
-      "counts of checks",
+      "lines on how much was checked",
     ),
     section(isBrief ? [] : ["", ...campaignLegend(!isComplete, page, !isOfServices(rows))]),
     section(isBrief ? [] : [...renderRecoveries(rows, page), ...renderCoverage(rows, campaign.seeds, page)]),
@@ -171,7 +171,7 @@ function undeclaredTexts(findings: readonly Finding[]): string[] {
   );
   return [...groupBy(undeclared, ({ policy }) => policy)].map(([policy, own]) => {
     const names = listed([...new Set(own.map(({ name }) => name))]);
-    return `${subjectName(policy)} violated ${names}. That does not fail the command, because the policy does not guarantee it. To require an invariant, add it to the policy's "promises".`;
+    return `${subjectName(policy)} violated ${names}. That does not fail the command, because the policy does not promise to pass such checks. To require a check, add it to the policy's "promises".`;
   });
 }
 
@@ -190,7 +190,7 @@ function livenessTexts(rows: readonly CampaignRow[], isBrief: boolean): string[]
       ? ""
       : `; in ${count(kept)} of them, the simulator kept a fault active on machines that are not needed for a quorum`;
   return [
-    `Liveness (operations must succeed again) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`,
+    `Liveness (operations must succeed after faults) was checked in ${count(demanded)} of ${counted(runs, "run")}${lasting}.`,
   ];
 }
 
@@ -218,7 +218,7 @@ function tableSections(
   };
   const table = createCampaignTable(shape, page);
   const untested = rows.filter(({ tally }) => untestedReasons(tally).length > 0).length;
-  const more = `--full has all ${count(rows.length)} rows${untested === 0 ? "" : `, of which ${count(untested)} tested nothing`}`;
+  const more = `${isSummed ? "The table adds up the scenarios. " : ""}--full has all ${count(rows.length)} rows${untested === 0 ? "" : `, of which ${count(untested)} tested nothing`}`;
   const items = shown.map(({ row, busyMs }) => {
     const own = findings.filter(
       ({ scenario, policy }) => policy === row.policy && (isSummed || scenario === row.scenario),
@@ -227,10 +227,22 @@ function tableSections(
   });
   // A row that tested nothing qualifies the verdict, so its count stays even if the row is cut.
   const hasNote = isSummed || (page.isBrief === true && untested > 0 && rows.length > 1);
+  // The header is cut together with the first row.
+  items[0]?.unshift(...table.header());
   return [
-    section(["", ...table.header()], items, 6, "rows"),
+    section([""], items, 6, "rows of the results table"),
+    section(page.isBrief === true ? wrap(problemCountText(findings), page.width) : []),
     section(hasNote ? [page.style.faint(more)] : []),
   ];
+}
+
+/** Explains why the table counts more failed checks than the verdict counts problems. Empty if it does not. */
+function problemCountText(findings: readonly Finding[]): string {
+  const unexpected = findings.filter(({ isExpected }) => !isExpected);
+  const checkCount = new Set(unexpected.map(({ name }) => name)).size;
+  const problemCount = groupFindings(unexpected).length;
+  if (checkCount <= problemCount) return "";
+  return `One bug can violate several checks, so the ${checkCount} failed checks count as ${counted(problemCount, "problem")}.`;
 }
 
 interface TimedRow {

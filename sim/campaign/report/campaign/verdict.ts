@@ -23,7 +23,7 @@ export const isOutOfTime = ({ stoppedBy, rows }: Pick<CampaignReport, "stoppedBy
  * The caveat appended to a passing verdict: the kinds of bug that a backend such as PGlite cannot reveal, and what the searches
  * could not observe or reach.
  */
-export function hiddenKindsText(rows: CampaignReport["rows"]): string {
+export function hiddenKindsText(rows: CampaignReport["rows"], isBrief = false): string {
   const kinds = new Set(rows.flatMap(({ tally }) => tally.tested?.hiddenKinds ?? []));
   function namesOf(field: "uncaptured" | "untestedLimits"): string[] {
     const names = [...new Set(rows.flatMap(({ tally }) => trialCountsOf(tally)?.[field] ?? []))];
@@ -37,13 +37,12 @@ export function hiddenKindsText(rows: CampaignReport["rows"]): string {
     sumOf(lists, (list) => list.ranCount),
     sumOf(lists, (list) => list.caseCount),
   ];
+  const verb = isBrief ? "fully searched for races" : "raced against every rival";
   const limits = [
     ...(ranCount === caseCount
       ? []
       : [`only ${count(ranCount)} of ${counted(caseCount, "simple case")} ran`]),
-    ...(unraced.size === 0
-      ? []
-      : [`${counted(unraced.size, "route")} could not be raced against every rival`]),
+    ...(unraced.size === 0 ? [] : [`${counted(unraced.size, "route")} could not be ${verb}`]),
     ...(kinds.size === 0 ? [] : [`unable to find ${[...kinds].join(" or ")}`]),
     ...(data.length === 0 ? [] : [`unable to see changes to ${listed(data)}`]),
     ...(routes.length === 0 ? [] : [`no limit was reached or tested for ${listed(routes)}`]),

@@ -23,7 +23,7 @@ const UNREACHABLE_MAX = 10;
  * Warns about gaps in a campaign that may still pass: operations that never succeeded, assertions never reached, unreachable
  * hosts, and code that never ran.
  */
-export function campaignWarnings(all: readonly CampaignRow[]): string[] {
+export function campaignWarnings(all: readonly CampaignRow[], isBrief = false): string[] {
   // Skip policies that tested nothing, because their "untested" finding already says so.
   const failed = new Set(untestedFindings(all).map(({ policy }) => policy));
   const rows = all.filter(({ policy }) => !failed.has(policy));
@@ -51,7 +51,7 @@ export function campaignWarnings(all: readonly CampaignRow[]): string[] {
     ...bySubject.flatMap(([subject, own]) =>
       consensusWarnings(subjectName(subject), namesOf("consensus", own)),
     ),
-    ...alwaysWaivedTexts(rows),
+    ...alwaysWaivedTexts(rows, isBrief),
     ...missedFaultTexts(rows),
     ...rows.flatMap(({ policy, scenario, tally }) =>
       untriggeredTexts(subjectName(policy), scenario, tally.evidence),
@@ -79,7 +79,8 @@ export function warningSection(
   page: Page,
   gaps: readonly string[] = [],
 ): Section {
-  const texts = [...gaps, ...campaignWarnings(document.rows), ...droppedFaultTexts(document.rows)];
+  const { rows } = document;
+  const texts = [...gaps, ...campaignWarnings(rows, page.isBrief), ...droppedFaultTexts(rows)];
   const head = [...renderCheckWarnings(document, page), ...(texts.length === 0 || page.isBrief ? [] : [""])];
   const items = texts.map((text) => wrap(visible(text), page.width).map(page.style.notable));
   return section(head, items, 8, "notes on what was not tested");

@@ -6,7 +6,7 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { MISMATCH } from "../../../engine/shrink/failure.ts";
 import { ownStoryOf } from "../../search/diagnosis.ts";
-import { searchTitle, storyLines } from "../calls/finding-text.ts";
+import { meaningLines, searchTitle, storyLines } from "../calls/finding-text.ts";
 import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
@@ -43,6 +43,7 @@ export function renderViolation(violation: Violation, whyExpected: string | null
   const reason = page.isBrief === true ? ` (expected: ${whyExpected})` : `  expected: ${whyExpected}`;
   return [
     whyExpected === null ? style.bad(`${title}  UNEXPECTED`) : style.notable(title) + style.faint(reason),
+    ...meaningLines(invariant, page),
     ...counterexampleLines(violation, page),
   ];
 }

@@ -19,8 +19,15 @@ import { textDiagram, type TextDiagram } from "./text-diagram.ts";
 const PARTS_SHOWN_MAX = 20;
 const BAR_WIDTH = 40;
 /** The two halves of an explanation are printed separately, so each has its own part of the screen. */
-const STEP_LINES_MAX = 28;
+const STEP_LINES_MAX = 30;
 const CLOSING_LINES = 4;
+
+/** The legend of the steps. Each sentence is printed if the steps match its pattern. */
+const NOTATION = [
+  [/<-|->/, "o is a step, and an arrow a message."],
+  [/c\d+:\d/, "c1:2 is a written value."],
+  [/audit\d*-\S+#\d/, "audit-n1#2 is a final read on n1."],
+] as const;
 
 /** Renders the first half of an explanation: the violation, and the steps that led to it. @param describe formats the tested system's own events */
 export function renderSteps(
@@ -39,7 +46,7 @@ export function renderSteps(
       : reporter.renderCallStory(callStory, page);
   const shown = shownViolation(violation, steps.plan, !isFull && callStory !== undefined);
   const sections = [
-    cuttable(renderViolation(shown, whyExpected, page), 2, 1),
+    cuttable(renderViolation(shown, whyExpected, page), 3, 3),
     // A violation that lists its own steps needs no second list on one screen.
     cuttable(isFull || violation.steps === undefined ? ["", ...story] : [], 2, 12),
   ];
@@ -60,9 +67,11 @@ export function renderReruns(
   const { style, isBrief = false } = page;
   // A search of requests has no random choices, and its plan has only the requests that it needs.
   if (isBrief && explanation.plan.trials !== undefined) return [];
-  const method = isBrief ? ":" : ": the failure rate if all later random choices are redrawn";
+  const method = isBrief
+    ? " (from reruns with other random delays and losses):"
+    : ": the failure rate if all later random choices are redrawn";
   const decided = style.strong(`When it was decided that the run fails${method}`);
-  const needs = style.strong("What it needs in order to fail:");
+  const needs = style.strong("What the run needs in order to fail:");
   const sections = [
     cuttable(furtherStepLines(explanation, printed, describe, page), 0, 3),
     section(isBrief ? [] : renderReplicaTable(explainedReplicas(explanation), page)),
@@ -73,7 +82,7 @@ export function renderReruns(
 }
 
 export function explainProgressText(runsDone: number): string {
-  return `explaining: ${counted(runsDone, "run")} so far, to find out what the failure depends on`;
+  return `explaining: rerunning with small changes, to see what the failure depends on (${count(runsDone)} done)`;
 }
 
 function storyLines(
@@ -88,8 +97,13 @@ function storyLines(
   );
   const opening = stepLines(labelled, page, textDiagram(decisive, width / 3));
   const folded = steps.length - decisive.length;
+  if (page.isBrief === true) {
+    const notation = NOTATION.filter(([pattern]) => opening.some((line) => pattern.test(line)));
+    const legend = wrap(notation.map(([, text]) => text).join(" "), width);
+    const more = folded === 0 ? [] : [`--full shows ${counted(folded, "more step")}`];
+    return [...legend.map(style.faint), ...opening, ...more.map(style.faint)];
+  }
   if (folded === 0) return opening;
-  if (page.isBrief === true) return [...opening, style.faint(`--full shows ${counted(folded, "more step")}`)];
   return [
     ...opening,
     "",
@@ -160,12 +174,13 @@ function oddsLine({ fromUs, failures, runs }: FailureOdds, all: readonly Failure
   return `  ${from(fromUs).padStart(fromWidth)}  ${bar}  ${percent(Math.round((failures / runs) * 100) / 100)} of ${count(runs)}`;
 }
 
-function partLines({ parts, plan }: FailureExplanation, { style }: Page): string[] {
+function partLines({ parts, plan }: FailureExplanation, { style, isBrief }: Page): string[] {
   const necessary = parts.filter(({ isNecessary }) => isNecessary);
   const others = parts.length - necessary.length;
-  const shown = necessary.slice(0, PARTS_SHOWN_MAX).map((part) => `  ${visible(partText(part, plan))}`);
+  const texts = necessary.map((part) => partText(part, plan, isBrief));
+  const shown = texts.slice(0, PARTS_SHOWN_MAX).map((text) => `  ${visible(text)}`);
   const hidden = necessary.length - shown.length;
-  const needless = `No ${necessary.length === 0 ? "single" : "other"} operation, fault or setting: the run still fails without any one of them`;
+  const needless = `No ${necessary.length === 0 ? "single" : "other"} operation, fault or setting is needed: it fails without any one of them`;
   return [
     ...shown,
     ...(hidden === 0 ? [] : [style.faint(`  … and ${count(hidden)} more`)]),

@@ -7,7 +7,7 @@ import { faultText } from "./plan-summary.ts";
 import { showsKeys } from "./without-keys.ts";
 
 /** Describes a part of a plan in one line. Returns "" if the plan has no such part. */
-export function partText({ part, index, effect }: PlanPart, plan: Plan): string {
+export function partText({ part, index, effect }: PlanPart, plan: Plan, isBrief = false): string {
   switch (part) {
     case "fault": {
       const fault = plan.faults[index];
@@ -26,7 +26,11 @@ export function partText({ part, index, effect }: PlanPart, plan: Plan): string 
     case "operation": {
       const operation = plan.operations[index];
       if (operation === undefined) return "";
-      return `${operation.id}: ${plannedText(showsKeys(plan) ? operation : { ...operation, key: "" })}`;
+      const text = plannedText(showsKeys(plan) ? operation : { ...operation, key: "" });
+      if (!isBrief) return `${operation.id}: ${text}`;
+      // The seed of a generated request means nothing to the reader.
+      const plain = text.replace(/,"seed":\d+| \{"seed":\d+\}/, "");
+      return `operation ${operation.id}: ${operation.f === "final-check" ? "the final reads, which check what was stored" : plain}`;
     }
   }
 }

@@ -199,7 +199,7 @@ function faultLines(faults: readonly Fault[], kept?: Fault | null): string[] {
   );
   return inOrder.map(
     (fault, index) =>
-      `${times[index]} ms  ${faultText(fault)}${fault === kept ? "; active while recovery is checked" : ""}`,
+      `${times[index]} ms  ${faultText(fault)}${fault === kept ? "; the other nodes must keep serving" : ""}`,
   );
 }
 

@@ -37,7 +37,7 @@ export function describeDecision(
   const shares = odds.map(shareOf);
   return Math.max(...shares) - Math.min(...shares) > 0.2
     ? "No single moment causes the failure: its probability changes gradually."
-    : "At no particular moment: the run fails about as often when its random choices are redrawn.";
+    : "At no particular moment: the run fails about as often with any other random timing.";
 }
 
 function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {
@@ -66,7 +66,7 @@ function jumpText(
   isBrief: boolean,
   effect?: ChoiceEffect,
 ): string {
-  const odds = `The failure rate goes from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
+  const odds = `The share of reruns that fail goes from ${percent(shareOf(before))} to ${percent(shareOf(after))} at ${instant(atUs)} ms`;
   if (decisive === null) {
     const shown = choices.slice(0, CHOICES_SHOWN_MAX).map(({ identity }) => identity);
     const more = choices.length - shown.length;
@@ -77,7 +77,7 @@ function jumpText(
   const what = whatIsChosen(decisive);
   const result = effect?.message === undefined ? "" : `Here ${choiceText(effect)}. `;
   const advice = `To try another result, set "${identity}" under "choices" in the plan to a number from 0 to 1; it was ${Math.round(quantile * 1000) / 1000}.`;
-  return `${odds}, with one choice: ${what}${where}. ${result}${isBrief ? "" : advice}`.trimEnd();
+  return `${odds}, with one random choice: ${what}${where}. ${result}${isBrief ? "" : advice}`.trimEnd();
 }
 
 function shareOf({ failures, runs }: FailureOdds): number {

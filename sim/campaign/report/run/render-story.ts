@@ -44,14 +44,14 @@ export function describeStory(
     }),
   );
   const steps = described.length <= STEPS_MAX ? described : mostImportant(described);
-  return { steps, decisive: decisiveSteps(steps), leftOut: described.length - steps.length };
+  return { steps, decisive: decisiveSteps(steps, story), leftOut: described.length - steps.length };
 }
 
 /**
  * Picks the steps to show first, starting with those that have a `priority`. Other steps fill the remaining places, except
  * routine steps and steps after the last one with a priority. A required step takes the place of such a filler, or else is added.
  */
-function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
+function decisiveSteps(described: readonly DescribedStep[], story: readonly StoryStep[]): DecisiveStep[] {
   const end = described.findLast(({ step }) => step.priority !== undefined)?.step.event ?? Infinity;
   const isShort = described.length <= DECISIVE_STEPS_MAX;
   const priorityOf = ({ priority = Number.MAX_SAFE_INTEGER }: StoryStep): number => priority;
@@ -77,16 +77,27 @@ function decisiveSteps(described: readonly DescribedStep[]): DecisiveStep[] {
         (each) => each.step.kind === "client.call" && each.step.activity === activity,
       )?.step;
       const lacksRequest = kind === "client.return" && call !== undefined && !kept.has(call);
+      const stop = stopOf(step, story);
+      const until = stop === undefined || kept.has(stop) ? "" : `; it ends at ${instant(stop.timeUs)} ms`;
       return {
         event,
         timeUs,
-        text: lacksRequest ? `${requestText(call.data as never)}: ${text}` : text,
+        text: (lacksRequest ? `${requestText(call.data as never)}: ${text}` : text) + until,
         label,
         machine,
         from: kind.startsWith("net.") && typeof from === "string" ? from : null,
         isLoss: ["net.drop", "disk.loss", "machine.crash"].includes(kind),
       };
     });
+}
+
+/** The step that ends the fault which `start` begins. Undefined for other steps, and if the fault outlasts the story. */
+function stopOf(start: StoryStep, story: readonly StoryStep[]): StoryStep | undefined {
+  if (start.kind !== "fault.start") return undefined;
+  const fault = JSON.stringify(start.data);
+  return story.find(
+    ({ kind, event, data }) => kind === "fault.stop" && event > start.event && JSON.stringify(data) === fault,
+  );
 }
 
 /** Describes a step, including whether a timer triggered it and how it changed its machine's state. */
@@ -231,7 +242,7 @@ function stepText(step: StoryStep, requests: Requests, describe: DescribeEvent):
     case "client.call":
       return `client ${String(data["client"])} asks ${machine ?? "nobody, since all are down"}: ${requestText(data as never)} (${activity})`;
     case "client.return":
-      return `operation ${answerText(step, requests)}${reachedText(step, requests)}`;
+      return `operation ${answerText(step, requests)}${reachedText(step)}`;
     case "net.send":
       return null;
     case "net.deliver":
@@ -271,8 +282,8 @@ function bitsText(bits: unknown): string {
   return `${list.length === 1 ? "bit" : "bits"} ${list.map(String).join(", ")} flipped`;
 }
 
-function reachedText({ reached, machine, activity }: StoryStep, requests: Requests): string {
+function reachedText({ reached, machine }: StoryStep): string {
   if (reached === null || machine === null) return "";
   const who = reached.length === 0 ? "no other machine" : listed(reached);
-  return `; by then ${who} had ${requests.get(activity) === "get" ? "been asked for the key" : "received a message about it"}`;
+  return `; by then it had reached ${who}`;
 }

@@ -93,7 +93,7 @@ export function replayVerdict({ violations }: Replay["outcome"], failureCount: n
   const more = violations.length > 1 ? " (see --full)" : "";
   if (failureCount > 0) return `FAILED: ${counted(failureCount, "unexpected violation")}${more}.`;
   if (violations.length === 0) return "Verdict: no violation was found in this run.";
-  return `Verdict: ${counted(violations.length, "expected violation")}, of invariants that the policy does not promise${more}.`;
+  return `Verdict: ${counted(violations.length, "expected violation")}, of checks that the policy does not promise${more}.`;
 }
 
 /** Counts the violations that are not shown, by invariant. */

@@ -3,6 +3,7 @@ import { fingerprintText } from "../../../engine/shrink/signature.ts";
 import type { AttemptCounts } from "../../../engine/shrink/attempts.ts";
 import { planSize } from "../../../engine/shrink/plan-size.ts";
 import type { Shrunk, ShrinkProgress } from "../../../engine/shrink/shrink.ts";
+import { runsPrograms } from "../../../engine/contract/program-steps.ts";
 import { renderViolation } from "./certificate.ts";
 import { shownViolation } from "./without-keys.ts";
 import { titledLines } from "../text/columns.ts";
@@ -30,9 +31,13 @@ export function renderShrunk(
   const { style, width } = page;
   const [title = "", ...facts] = renderPlan(plan, page);
   const preserved = wrap(visible(`Failure preserved: ${fingerprintText(fingerprint)}.`), width);
+  const [from, to] = [original.cluster.replication, plan.cluster.replication];
+  const replication =
+    from === to || runsPrograms(plan) ? "" : `The replication factor went from ${from} to ${to}.`;
+  const summary = `Shrunk from ${sizeText(original)} to ${sizeText(plan)}.`;
   const sizes =
     page.isBrief === true
-      ? wrap(plan.trials ? "" : `Shrunk from ${sizeText(original)} to ${sizeText(plan)}.`, width)
+      ? [plan.trials ? "" : summary, replication].flatMap((text) => wrap(text, width))
       : [
           ...preserved,
           ...sizeLines(original, plan, page),
@@ -45,9 +50,9 @@ export function renderShrunk(
       : style.notable(ENDED[ended]);
   const shown = shownViolation(violation, plan, page.isBrief === true && story.length > 0);
   const sections = [
-    cuttable([title, "", ...renderViolation(shown, whyExpected, page)], 4, 3),
+    cuttable([title, "", ...renderViolation(shown, whyExpected, page)], 5, 3),
     cuttable(story, 0, 6),
-    cuttable(["", ...facts], 2, 2),
+    cuttable(facts.length === 0 ? [] : ["", ...facts], 2, 2),
     section(["", ...sizes, ending]),
   ];
   return screenLines(sections, SCREEN.lineCount - CLOSING_LINES, page);
@@ -58,14 +63,16 @@ function sizeText(plan: Shrunk["plan"]): string {
   return `${counted(operations, "operation")}, ${counted(faults, "fault")} and ${counted(machines, "machine")}`;
 }
 
-const RACE = "not shrunk: this plan already has only the failing requests and their setup";
-const QUICK = "minimal: no single part can be left out; --thorough also tries to simplify each part";
-const MINIMAL = "minimal: no single part can be left out or made simpler";
+const RACE = "not shrunk: this run already has only the failing requests and their setup";
+const QUICK =
+  "minimal: the failure needs every remaining operation and fault; --thorough also simplifies them";
+const MINIMAL =
+  "minimal: no single operation or fault can be left out or made simpler without losing the failure";
 
 const ENDED: Readonly<Record<Shrunk["ended"], string | null>> = {
   minimal: null,
-  candidates: "NOT MINIMAL: the limit on plans to try was reached; --candidates N raises it",
-  time: "NOT MINIMAL: the time budget is used up, so the result may vary; --time-budget raises it",
+  candidates: "NOT MINIMAL: the limit on smaller runs to try was reached; --candidates N raises it",
+  time: "NOT MINIMAL: time ran out, so the result may vary; --time-budget raises it",
   interrupted: "NOT MINIMAL: interrupted; this is the best so far",
 };
 
@@ -113,8 +120,8 @@ export function shrinkProgressText(
   const change = faults > originalFaultCount ? "one per hit, split from" : "down from";
   const before = faults === originalFaultCount ? "" : ` (${change} ${count(originalFaultCount)})`;
   return (
-    `shrinking: ${counted(operations, "operation")}, ${counted(faults, "fault")}${before}, ` +
-    `${counted(machines, "machine")}; tried ${counted(counts.tried, "simpler plan")} in ${span(elapsedMs)}`
+    `shrinking: the run now has ${counted(operations, "operation")}, ${counted(faults, "fault")}${before}, ` +
+    `${counted(machines, "machine")}; ${counted(counts.tried, "attempt")} in ${span(elapsedMs)}`
   );
 }
 

@@ -2,7 +2,7 @@
 import { basename, dirname } from "node:path";
 import { z } from "zod";
 import { findingStorySchema } from "../../search/diagnosis.ts";
-import { searchTitle, storyLines } from "../calls/finding-text.ts";
+import { searchTitle, storyLines, withoutIds } from "../calls/finding-text.ts";
 import { commandLine } from "../text/command-line.ts";
 import { nextLines } from "../text/screen.ts";
 import type { Page } from "../text/page.ts";
@@ -62,6 +62,10 @@ const TITLES = {
 
 const NOTES_MAX = 6;
 
+/** Rewords two terms in the list of runs, whose text is also part of the JSON output. */
+const plainly = (tried: string): string =>
+  tried.replace("in campaigns", "in earlier searches").replace("another schedule", "other random timing");
+
 /** @param earlier the findings that are printed above this one */
 export function renderVerified(
   finding: VerifiedFinding,
@@ -74,27 +78,31 @@ export function renderVerified(
     failure?.isSame === false
       ? ", but the failure differs from the original one"
       : failure && failure.plan !== finding.plan
-        ? ", with another plan"
+        ? ", in a variation of the original run"
         : "";
   const { isBrief = false } = page;
   const hiddenCount = notes.length - NOTES_MAX;
   const notesBefore = earlier.flatMap((each) => each.failure?.notes ?? []);
   const isFirst = earlier.every((each) => each.failure === null);
   const bug = isBrief && failure !== null ? searchTitle(failure.invariant, failure) : null;
+  const name = bug ?? (isBrief ? `Finding ${id}` : id);
   return [
-    ...wrap(visible(`${bug ?? id}: ${title}${how}`), page.width).map(page.style[colour]),
+    ...wrap(visible(`${name}: ${title}${how}`), page.width).map(page.style[colour]),
     ...(reason === null ? [] : paragraph(reason, page)),
     ...(failure === null
       ? []
       : [
-          ...paragraph(failure.summary, page),
+          ...paragraph(isBrief ? withoutIds(failure.summary) : failure.summary, page),
           ...storyLines(failure.invariant, failure, page, isFirst ? "first" : "further", notesBefore),
           // The closing lines have the command of the first failure.
           ...(isBrief && isFirst ? [] : [INDENT + page.style.command(failure.replay)]),
         ]),
     ...(tried.length === 0 || (isBrief && failure !== null)
       ? []
-      : [`${INDENT}Tried:`, ...tried.flatMap((each) => bulleted(each, page))]),
+      : [
+          `${INDENT}Tried${isBrief ? " (a plan is the operations and faults of one run)" : ""}:`,
+          ...tried.flatMap((each) => bulleted(plainly(each), page)),
+        ]),
     ...notes.slice(0, NOTES_MAX).flatMap((note) => paragraph(note, page).map(page.style.faint)),
     ...(hiddenCount > 0
       ? [page.style.faint(`${INDENT}… and ${counted(hiddenCount, "more note")}: see --json`)]

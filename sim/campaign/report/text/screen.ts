@@ -59,7 +59,8 @@ export function fitted(sections: readonly Section[], lineCountMax: number, { sty
       const own = kept[index] ?? [];
       const cutCount = items.length - own.length;
       const what = `${count(cutCount)} more ${cutCount === 1 ? noun.replace(/s\b/, "") : noun}`.trim();
-      return [...head, ...own.flat(), ...(cutCount === 0 ? [] : [style.faint(`  (${what} with --full)`)])];
+      const note = `  (--full shows ${head.length + own.length === 0 ? what.replace(" more", "") : what})`;
+      return [...head, ...own.flat(), ...(cutCount === 0 ? [] : [style.faint(note)])];
     });
   while (lines().length > lineCountMax) {
     const lengths = sections.map(({ weight }, index) => (kept[index] ?? []).flat().length / weight);

@@ -35,7 +35,7 @@ export const operationsEnd: Invariant = defineInvariant({
   holdsAfterDataLoss: true,
   dependsOnDelivery: true,
   dependsOnSpeed: true,
-  summary: "Liveness: every operation is answered by its deadline, and a healed quorum makes progress.",
+  summary: "Every operation is answered by its deadline, and a quorum serves again after faults.",
   check(run) {
     const crashes = crashTimes(run);
     const turnOf = run.recovery?.queuesByKey === true ? createTurns(run) : undefined;

@@ -141,16 +141,16 @@ function winnerText(
   { cost, ties = [] }: BoundVerdict,
   chosen: JudgedCandidate,
 ): string {
-  const price = `${measured(cost, chosen.cost)} ${cost}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
+  const price = `${measured(cost, chosen.cost)} ${cost}${cost === "messages" ? " per operation" : ""}${conditions.length > 1 ? ", the mean over the conditions" : ""}`;
   if (ties.length === 0) return `${chosen.policy} is the cheapest that meets all bounds: ${price}.`;
   const tied = listed(ties.map(({ policy }) => policy));
-  return `${chosen.policy} meets all bounds at a cost of ${price}, but ${ties.some(({ seedsNeeded }) => seedsNeeded !== null) ? counted(seeds, "seed") : "the study"} cannot separate it from ${tied}.`;
+  return `${chosen.policy} meets all bounds at a cost of ${price}, but ${ties.some(({ seedsNeeded }) => seedsNeeded !== null) ? counted(seeds, "seed") : "the study"} cannot show that it is cheaper than ${tied}.`;
 }
 
 function tieText({ policy, seedsNeeded }: Tie): string {
   return seedsNeeded === null
-    ? `More seeds are unlikely to separate it from ${policy}: choose by another measure.`
-    : `About ${count(seedsNeeded)} seeds would separate it from ${policy}, if the measured difference is real.`;
+    ? `More seeds are unlikely to show that it is cheaper than ${policy}: choose by another measure.`
+    : `About ${count(seedsNeeded)} seeds would show that it is cheaper than ${policy}, if the measured difference is real.`;
 }
 
 function confirmationText(report: StudyReport, confirmation: Confirmation | undefined): string {
@@ -159,7 +159,7 @@ function confirmationText(report: StudyReport, confirmation: Confirmation | unde
     confirmed: "",
     refuted: "",
     undecided: " Raise confirmSeeds to confirm it.",
-    "too-few-seeds": ` So few seeds can overlook rare events: set confirmSeeds to ${SEEDS_ENOUGH} or more.`,
+    "too-few-seeds": ` So few seeds can overlook rare events: set confirmSeeds in the study's file to ${SEEDS_ENOUGH} or more.`,
   };
   return freshText(report, confirmation) + advice[confirmation.result];
 }
@@ -175,7 +175,7 @@ function freshText(report: StudyReport, { firstSeed, lastSeed, bounds, eliminate
 function metText(report: StudyReport, { bound, measure, condition, estimate }: JudgedBound): string {
   const where = whereText(report, condition);
   if (estimate.perRun === undefined || measure.endsWith("-tolerance"))
-    return `"${bound}" is met: ${withInterval(measure, estimate)}${where}.`;
+    return `"${bound}" is met: ${withInterval(measure, estimate).replace(", at most", ", and with 95% confidence at most")}${where}.`;
   const { runCount, worst } = estimate.perRun;
   return `"${bound}" is met: at worst ${measured(measure, worst.value)}${where}. It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
 }

@@ -46,7 +46,11 @@ export function riskText(losses: readonly Loss[]): string {
           : name !== "regular" && names.some((other) => isImpliedBy(name, other));
       const shown = names.filter((name) => !isCovered(name));
       const risks = [...RISKS].flatMap(([name, risk]) => (shown.includes(name) ? [risk] : []));
-      const unnamed = shown.filter((name) => !RISKS.has(name));
+      // The other names are checks, or failures that a rival survives, such as "reads with 2 nodes down".
+      const outages = shown.filter((name) => name.endsWith(" down"));
+      if (outages.length > 0)
+        risks.push(`fail ${listed(outages).replace(/ (with .*) and writes \1$/, " and writes $1")}`);
+      const unnamed = shown.filter((name) => !RISKS.has(name) && !outages.includes(name));
       return risks.length === 0
         ? `It gives up ${listed(unnamed)}${when}.`
         : `It can ${listed(risks)}${when}.` +

@@ -20,6 +20,9 @@ interface Invocation {
   readonly hasReports?: boolean;
 }
 
+const TABLE_LEGEND =
+  "The first columns are the study's bounds, and each cell says whether the policy meets one.";
+
 /** Renders everything before the verdict. It leaves room for the verdict, and for an empty line and the path of the reports. */
 export function renderStudy(report: StudyReport, invocation: Invocation, page: Page): string[] {
   if (invocation.isFull === true)
@@ -37,20 +40,22 @@ function reviewLines(report: StudyReport, page: Page, lineCountMax: number): str
     ...text.split("\n").map((line) => `  ${visible(line)}`),
   ];
   const { strong, faint } = page.style;
-  const tableItems = [...tableLines(table, page), ...table.notes.flatMap(wrapped).map(faint)].map((line) => [
-    line,
-  ]);
+  const notes = [...(report.search === null ? [] : [TABLE_LEGEND]), ...table.notes].flatMap(wrapped);
+  const tableItems = [...tableLines(table, page), ...notes.map(faint)].map((line) => [line]);
+  const assumed = strong(`Assumptions of the study ${visible(report.name)}`);
+  const configuration = listings.length === 0 ? [] : [strong("Configuration of the chosen policy")];
   const sections = [
     section(
       wrapped(headline).map(strong),
       reasons.map((text) => paragraph(text, page)),
       7,
+      "remarks",
     ),
-    section([""], tableItems, 12),
-    section([], others.map(bullet), 3),
-    section(["", strong(`Assumptions of ${visible(report.name)}`)], assumptions.map(bullet), 11),
-    section([strong("Limits")], limits.map(bullet), 5),
-    section(listings.length === 0 ? [] : [strong("Configuration")], listings.map(listing), 2),
+    section([""], tableItems, 12, "lines of the table"),
+    section([], others.map(bullet), 3, "remarks on the policies"),
+    section(["", assumed], assumptions.map(bullet), 11, "assumptions"),
+    section([strong("Limits of this study")], limits.map(bullet), 5, "limits"),
+    section(configuration, listings.map(listing), 2, "ways to configure it"),
   ];
   return fitted(sections, lineCountMax, page);
 }

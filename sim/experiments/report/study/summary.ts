@@ -16,7 +16,7 @@ import { saturationTexts, seriesOf } from "./series.ts";
 /** Says what the study leaves out, and how reliable its figures are. */
 export function limitsOf(report: StudyReport): string[] {
   const seeds = counted(report.seeds, "seed");
-  const few = `Intervals from ${seeds} can overlook rare events: run ${SEEDS_ENOUGH} or more before you rely on them.`;
+  const few = `Results from ${seeds} can overlook rare events: run ${SEEDS_ENOUGH} or more before you rely on them.`;
   const hasFaults = report.rows.some(({ curves }) => curves.faulty.some((runCount) => runCount > 0));
   return [
     ...(report.isInterrupted ? [`Interrupted: these results are from the ${seeds} that finished.`] : []),
@@ -40,12 +40,12 @@ export function capacityTexts(rows: StudyReport["rows"]): string[] {
     if (costs === "none") return `CPU time was not measured, because ${own[0].whyNone}.`;
     if (costs === "assumed") return "The CPU costs are assumed, so the nodes' capacity was not measured.";
     const name = {
-      shipped: "the shipped CPU costs",
+      shipped: "the built-in CPU costs",
       borrowed: "CPU costs borrowed from quorum",
       calibrated: "the study's CPU costs",
     }[costs];
     const busiest = Math.max(...own.map(({ utilisation }) => utilisation ?? 0));
-    return `With ${name} (error ${percent(own[0].error)}), the busiest node uses ${percent(busiest)} of its CPU time.`;
+    return `The busiest node uses ${percent(busiest)} of its CPU, going by ${name} (up to ${percent(own[0].error)} off).`;
   });
 }
 

@@ -61,7 +61,7 @@ const hasWorked = (call: Call): boolean => isSuccess(call) || (isFormRedirect(ca
 function requestsText(calls: readonly Call[]): string {
   const results = calls.flatMap((call) => (hasWorked(call) ? [] : call.status || "no response"));
   if (results.length === 0) return `${calls.length} of ${calls.length} requests`;
-  return `${results.length} of ${calls.length} trial requests got ${[...new Set(results)].join(" or ")}`;
+  return `${results.length} of the ${calls.length} requests to them got ${[...new Set(results)].join(" or ")}`;
 }
 
 /** How often to call the route in this round. `earlier` holds its calls so far. */

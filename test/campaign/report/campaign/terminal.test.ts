@@ -90,6 +90,13 @@ test("a terminal report shows the shortest expected counterexample, and with --f
   expect(report(rows, true).match(/cache-sim replay/g)).toHaveLength(2);
 });
 
+test("a terminal report says why it counts fewer problems than failed checks", () => {
+  const violations = [problem("linearizable", lostWrite), problem("regular", lostWrite)];
+  const text = report([{ ...row("abd", violations), mustHold: ["linearizable", "regular"] }]);
+  expect(text).toMatch(/FAILED +2 checks failed$/m);
+  expect(text).toContain("One bug can violate several checks, so the 2 failed checks count as 1 problem.");
+});
+
 test("a terminal report sums many scenarios per policy, unless --full is given", () => {
   const skipped = { name: "skipped", seedCount: 20, seed: 1, example: "All were skipped" };
   const idle = row("abd", [], "idle");
@@ -101,9 +108,9 @@ test("a terminal report sums many scenarios per policy, unless --full is given",
     { ...idle, tally: { ...idle.tally, untested: [skipped] } },
   ];
   const text = report(rows);
-  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +not promised by the policy$/m);
+  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +of checks not promised by the policy$/m);
   expect(text).toMatch(
-    /^9 scenarios +abd +180 .* clean\n--full has all 17 rows, of which 1 tested nothing$/m,
+    /^9 scenarios +abd +180 .* clean\nThe table adds up the scenarios. --full has all 17 rows, of which 1 tested nothing$/m,
   );
   expect(report(rows, true).match(/^(?:s\d|idle) +(?:naive|abd) +20 /gm)).toHaveLength(17);
   expect(report(rows.slice(0, 12))).toMatch(/^s5 +abd +20 /m);
@@ -115,7 +122,7 @@ test("a terminal report with 60 expected violations fits the screen, and counts 
   expect(lines.length).toBeLessThanOrEqual(34);
   expect(lines.filter(({ length }) => length > 100)).toEqual([]);
   const shownCount = lines.filter((line) => line.includes(" violated in ")).length;
-  expect(lines).toContain(`  (${60 - shownCount} more expected violations with --full)`);
+  expect(lines).toContain(`  (--full shows ${60 - shownCount} more kinds of expected violation)`);
   expect(report(rows, true).match(/ violated in /g)).toHaveLength(60);
 });
 
@@ -145,5 +152,5 @@ test("a terminal report counts a row that tested nothing even if it has to cut t
     row("abd", [], "stormy"),
     { ...idle, tally: { ...idle.tally, untested: [skipped] } },
   ]);
-  expect(text).toMatch(/more rows with --full\)\n--full has all 42 rows, of which 1 tested nothing/);
+  expect(text).toMatch(/more rows of the results table\)\n--full has all 42 rows, of which 1 tested nothing/);
 });

@@ -47,7 +47,7 @@ test("--changed first searches all routes for races, then only the route whose h
   const again = await search();
   expect(again).toMatchObject({ code: 0, unchanged: 7, searched: ["stock"] });
   expect(again.stderr).toContain(
-    "--changed searches 1 of 8, since a function in server.mjs has changed; the earlier survey still holds",
+    "--changed searches 1 of 8, since a function in server.mjs has changed; the earlier analysis of the requests still holds",
   );
   expect(again.stdout).toContain("Not searched again: 7 of 8 pairs of requests");
   expect(again.stdout).toContain("no unexpected violation; 1 run,");
