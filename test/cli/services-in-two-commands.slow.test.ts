@@ -47,7 +47,7 @@ test.runIf(isFull)(
     const cwd = await initService();
     const system = ["--system", "./bookings.sim.ts"];
     const ran = await cli(["run", "crash-restart", ...system, "--seeds", "1..4", "--workers", "2"], { cwd });
-    expect(ran.stdout).toMatch(/POST \/bookings was acknowledged with 201 \(c\d#\d+\), but/);
+    expect(ran.stdout).toMatch(/POST \/bookings was acknowledged with 201, but/);
     expect(ran.stdout).toContain("1 UNEXPECTED problem");
     expect(ran.code).toBe(1);
 
