@@ -28,6 +28,11 @@ test("a screen cuts the longest list, counts what it cut, and keeps every head",
   expect(screenLines(sections, 9, full)).toHaveLength(5005);
 });
 
+test("a screen keeps a last line that is no longer than the note about its cut", () => {
+  const sections = [section(["a"], items(1), 0.01, "rows"), section(["b"], items(4), 1, "rows")];
+  expect(screenLines(sections, 4, brief)).toEqual(["a", "item 0", "b", "  (--full shows 4 rows)"]);
+});
+
 test("a screen wraps a wide line, but leaves a command whole", () => {
   const command = `  npx cache-sim replay ${"folder/".repeat(20)}a.plan.json`;
   const lines = screenLines([section([`  ${"word ".repeat(30)}end`, command])], 40, brief);

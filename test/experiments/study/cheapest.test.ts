@@ -215,7 +215,7 @@ seeds: 12
     expect(report.search?.cheapest).toBeNull();
     expect(sentences(report)).toContainEqual(
       expect.stringMatching(
-        /^abd misses "recovery < 60s": it fails in (\d+) of 12 runs, with no end in \1 runs?, first with seed \d+\.$/,
+        /^abd misses "recovery < 60s": it fails in (\d+) of 12 runs, with an endless recovery in \1, first with seed \d+\.$/,
       ),
     );
     expect(withInterval("recovery", report.rows[0]?.estimates[0] ?? NOTHING)).toMatch(

@@ -227,8 +227,7 @@ function tableSections(
   });
   // A row that tested nothing qualifies the verdict, so its count stays even if the row is cut.
   const hasNote = isSummed || (page.isBrief === true && untested > 0 && rows.length > 1);
-  // The header is cut together with the first row.
-  items[0]?.unshift(...table.header());
+  items[0]?.unshift(...table.header()); // The header is cut together with the first row.
   return [
     section([""], items, 6, "rows of the results table"),
     section(page.isBrief === true ? wrap(problemCountText(findings), page.width) : []),

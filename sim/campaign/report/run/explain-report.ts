@@ -99,11 +99,10 @@ function storyLines(
   const folded = steps.length - decisive.length;
   if (page.isBrief === true) {
     const notation = NOTATION.filter(([pattern]) => opening.some((line) => pattern.test(line)));
-    const legend = wrap(notation.map(([, text]) => text).join(" "), width);
-    const more = folded === 0 ? [] : [`--full shows ${counted(folded, "more step")}`];
-    return [...legend.map(style.faint), ...opening, ...more.map(style.faint)];
+    opening.unshift(...wrap(notation.map(([, text]) => text).join(" "), width).map(style.faint));
   }
   if (folded === 0) return opening;
+  if (page.isBrief === true) return [...opening, style.faint(`--full shows ${counted(folded, "more step")}`)];
   return [
     ...opening,
     "",

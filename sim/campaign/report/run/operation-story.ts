@@ -24,7 +24,6 @@ export function staleReadIn({ invariant, operations }: Violation): StaleRead | n
 export function staleReadStory([old, newer, read]: StaleRead, quoted: (text: string) => string): string[] {
   const at = ({ returnUs, machine }: Operation): string => `At ${instant(returnUs)} ms, node ${machine}`;
   const [key, value] = [quoted(read.key), quoted(read.value ?? "")];
-  // Times are printed to the microsecond, and several events may share one.
   const response = read.returnUs === newer.returnUs ? "then responds to a" : "responds to a later";
   return [
     `${at(old)} acknowledges set ${key} = "${value}".`,

@@ -58,9 +58,11 @@ export function fitted(sections: readonly Section[], lineCountMax: number, { sty
     sections.flatMap(({ head, items, noun }, index) => {
       const own = kept[index] ?? [];
       const cutCount = items.length - own.length;
-      const what = `${count(cutCount)} more ${cutCount === 1 ? noun.replace(/s\b/, "") : noun}`.trim();
-      const note = `  (--full shows ${head.length + own.length === 0 ? what.replace(" more", "") : what})`;
-      return [...head, ...own.flat(), ...(cutCount === 0 ? [] : [style.faint(note)])];
+      // A note about one line would be as long as that line.
+      if (cutCount === 0 || (cutCount === 1 && items.at(-1)?.length === 1)) return [...head, ...items.flat()];
+      const more = own.length === 0 && noun !== "lines" ? "" : " more";
+      const what = `${count(cutCount)}${more} ${cutCount === 1 ? noun.replace(/s\b/, "") : noun}`.trim();
+      return [...head, ...own.flat(), style.faint(`  (--full shows ${what})`)];
     });
   while (lines().length > lineCountMax) {
     const lengths = sections.map(({ weight }, index) => (kept[index] ?? []).flat().length / weight);

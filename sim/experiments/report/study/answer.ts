@@ -177,7 +177,7 @@ function metText(report: StudyReport, { bound, measure, condition, estimate }: J
   if (estimate.perRun === undefined || measure.endsWith("-tolerance"))
     return `"${bound}" is met: ${withInterval(measure, estimate).replace(", at most", ", and with 95% confidence at most")}${where}.`;
   const { runCount, worst } = estimate.perRun;
-  return `"${bound}" is met: at worst ${measured(measure, worst.value)}${where}. It fails in 0 of ${counted(runCount, "run")}, so in at most ${percent(unseenOf(runCount))} of all runs.`;
+  return `"${bound}" is met: at worst ${measured(measure, worst.value)}${where}. It fails in 0 of ${counted(runCount, "run")}, so with 95% confidence in at most ${percent(unseenOf(runCount))} of all runs.`;
 }
 
 function unsupportedText(operations: readonly string[], where: string): string {
@@ -208,7 +208,7 @@ function eliminatedText(
     const worstText =
       endlessCount === undefined
         ? `at worst ${measured(name, worst.value)} with`
-        : `with ${endlessText({ endlessCount })}, first with`;
+        : `with an endless ${name} in ${endlessCount}, first with`;
     return `misses "${bound}": it fails in ${failedCounts[bound]} of ${counted(runCount, "run")}, ${worstText} seed ${worst.seed}${where}.`;
   }
   const figure = estimate === undefined ? measured(name, value) : valueText(name, estimate);

@@ -9,7 +9,8 @@ export function measured(name: string, value: number | null): string {
   const unit = measureByName(name)?.unit;
   if (unit === "share") return `${percentDigits(value)}%`;
   if (unit === "ops/s") return `${digits(value)}/s`;
-  return unit === "ms" ? `${digits(value)}ms` : digits(value);
+  if (unit !== "ms") return digits(value);
+  return Math.abs(value) < 10_000 ? `${digits(value)}ms` : `${digits(value / 1000)}s`;
 }
 
 /** Formats a percentage with three digits, or with more if a value below 100%, such as 99.96%, would round to 100. */

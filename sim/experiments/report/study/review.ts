@@ -126,7 +126,7 @@ function boundCell(judged: JudgedBound | undefined): TableCell {
 }
 
 function worstText(name: string, estimates: readonly Estimate[]): string {
-  if (estimates.some(({ endlessCount }) => endlessCount !== undefined)) return "no end";
+  if (estimates.some(({ endlessCount }) => endlessCount !== undefined)) return "endless";
   const values = estimates.flatMap((each) => each.perRun?.worst.value ?? withFailures(each).value ?? []);
   const worst = measureByName(name)?.better === "more" ? Math.min : Math.max;
   return measured(name, values.length === 0 ? null : worst(...values));
