@@ -82,7 +82,7 @@ describe("a campaign", () => {
     ];
     const { code, stdout } = await cli(args, { cwd });
     expect(code).toBe(1);
-    expect(stdout).toMatch(/FAILED +.* failed in /);
+    expect(stdout).toMatch(/FAILED +\d+ checks failed/);
     expect(stdout).toMatch(/UNEXPECTED problem/);
     expect(readdirSync(join(cwd, "my", "plans")).length).toBeGreaterThan(0);
     expect(readdirSync(cwd)).toEqual(["my", "scenarios"]);

@@ -125,7 +125,7 @@ test("a service with no successful write fails as untested, and each report form
   });
   expect(ran.stdout).toContain("Never succeeded under swallowed: POST /charges to payments;");
   for (const text of [ran.stdout, merged.stdout]
-    .map((each) => linesOf(each).slice(-14).join("\n"))
+    .map((each) => linesOf(each).slice(-15).join("\n"))
     .concat(formats.slice(1).map(read))) {
     expect(text).toMatch(
       /Operations that worked: 2 of 2(; writes: 1 of 1|, including every write) \(swallowed, sound\)/,

@@ -218,7 +218,7 @@ function tableSections(
   };
   const table = createCampaignTable(shape, page);
   const untested = rows.filter(({ tally }) => untestedReasons(tally).length > 0).length;
-  const more = `${isSummed ? "The table adds up the scenarios. " : ""}--full has all ${count(rows.length)} rows${untested === 0 ? "" : `, of which ${count(untested)} tested nothing`}`;
+  const more = `--full has the results of each scenario, in ${count(rows.length)} rows${untested === 0 ? "" : `, of which ${count(untested)} tested nothing`}`;
   const items = shown.map(({ row, busyMs }) => {
     const own = findings.filter(
       ({ scenario, policy }) => policy === row.policy && (isSummed || scenario === row.scenario),

@@ -110,7 +110,7 @@ test("a terminal report sums many scenarios per policy, unless --full is given",
   const text = report(rows);
   expect(text).toMatch(/^8 scenarios +naive +160 .* expected +of checks not promised by the policy$/m);
   expect(text).toMatch(
-    /^9 scenarios +abd +180 .* clean\nThe table adds up the scenarios. --full has all 17 rows, of which 1 tested nothing$/m,
+    /^9 scenarios +abd +180 .* clean\n--full has the results of each scenario, in 17 rows, of which 1 tested nothing$/m,
   );
   expect(report(rows, true).match(/^(?:s\d|idle) +(?:naive|abd) +20 /gm)).toHaveLength(17);
   expect(report(rows.slice(0, 12))).toMatch(/^s5 +abd +20 /m);
@@ -152,5 +152,7 @@ test("a terminal report counts a row that tested nothing even if it has to cut t
     row("abd", [], "stormy"),
     { ...idle, tally: { ...idle.tally, untested: [skipped] } },
   ]);
-  expect(text).toMatch(/more rows of the results table\)\n--full has all 42 rows, of which 1 tested nothing/);
+  expect(text).toMatch(
+    /more rows of the results table\)\n--full has the results of each scenario, in 42 rows, of which 1 tested nothing/,
+  );
 });
