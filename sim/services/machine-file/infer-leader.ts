@@ -24,12 +24,16 @@ interface Request {
   writeCount: number;
   /** The time of the previous request on this link, if that was a vote request. Smaller ones are skipped: they may be responses. */
   readonly voteUs: number;
+  /** Whether the message went to the leader soon after one from the leader. It then counts as no vote request, whatever its size. */
+  readonly mayBeResponse: boolean;
 }
 
 /** A longer pause ends an exchange. It exceeds a round trip with a disk sync, and is shorter than the interval of heartbeats. */
 const PAUSE_US = 20_000;
 /** How soon after its vote request a winner sends the next request. With a slow disk it takes longer, and only rule 1 applies. */
 const VICTORY_US = 40_000;
+/** How long a follower may take to respond when requests are queued. */
+const RESPONSE_US = 60_000;
 /** How many exchanges in a row count as heartbeats, for each follower. */
 const HEARTBEATS = 4;
 
@@ -39,6 +43,7 @@ export class LeaderInference {
   /** The latest exchange of each pair of replicas, and the latest request on each link. */
   private readonly exchanges = new Map<string, Exchange>();
   private readonly requests = new Map<string, Request>();
+  private readonly writtenUs = new Map<string, number>();
   private firstRequest: Request | undefined;
   /** The latest exchanges that got a response, as far back as they have the same requester. */
   private streak: Exchange[] = [];
@@ -50,6 +55,7 @@ export class LeaderInference {
   }
 
   noteWrite(from: string, to: string, atUs: number, size: number): void {
+    this.writtenUs.set(`${from} ${to}`, atUs);
     const pair = [from, to].sort().join();
     const last = this.exchanges.get(pair);
     const pauseUs = last?.responder === from && last.pendingCount <= 0 && this.leader ? 0 : PAUSE_US;
@@ -70,8 +76,10 @@ export class LeaderInference {
     const last = this.requests.get(`${from} ${to}`);
     const isContinued = last?.atUs === atUs && last.writeCount < this.sizes.writeCount;
     const earlierUs = last !== undefined && last.size < this.sizes.vote ? last.voteUs : -Infinity;
-    const voteUs = last !== undefined && this.isVote(last.size) ? last.atUs : earlierUs;
-    const request = isContinued ? last : { atUs, size: 0, writeCount: 0, voteUs };
+    const voteUs = last?.mayBeResponse === false && this.isVote(last.size) ? last.atUs : earlierUs;
+    const askedUs = this.writtenUs.get(`${to} ${from}`) ?? -Infinity;
+    const mayBeResponse = to === this.leader && atUs - askedUs <= RESPONSE_US;
+    const request = isContinued ? last : { atUs, size: 0, writeCount: 0, voteUs, mayBeResponse };
     request.size += size;
     request.writeCount++;
     this.requests.set(`${from} ${to}`, request);

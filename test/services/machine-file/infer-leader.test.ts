@@ -129,3 +129,12 @@ test("the first leader needs responses from all other replicas", () => {
   }
   expect(inference.leader).toBeUndefined();
 });
+
+test("a follower that forwards a request after a second response with the size of a vote request does not lead", () => {
+  const { inference, send } = ledByA();
+  send("a", "b", APPEND);
+  send("b", "a", VOTE);
+  send("b", "a", VOTE);
+  send("b", "a", APPEND + 50);
+  expect(inference.leader).toBe("a");
+});
