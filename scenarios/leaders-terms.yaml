@@ -23,19 +23,21 @@ disk: { sync: { kind: lognormal, median: 1ms, p99: 4ms } }
 # The terms bring their own clients. Each key costs three reads at the end.
 workload: { clients: 1, operations: 0, keys: 6 }
 
-# A run has time for about five of these sequences. Those that are listed twice need luck in an election.
+# A run has time for about five of these sequences. Those that are listed more than once need luck in an election.
 faults:
   - kind: term
-    count: 16
+    count: 20
     sequences:
       - forgotten-election
       - forgotten-election
+      - forgotten-election
       - late-vote
       - late-vote
       - second-candidate
       - second-candidate
       - late-acknowledgement
       - late-acknowledgement
+      - inherited-entries
       - inherited-entries
       - diverging-logs
       - restarted-voters

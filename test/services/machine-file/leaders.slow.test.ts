@@ -150,3 +150,13 @@ test("a correct leader returns to office, receives an acknowledgement from its e
   expect(stories[4]).toContain(`${leader} could not send; the old acknowledgement was released`);
   expect(violated).toEqual([]);
 });
+
+test("in a program, a term without faults separates two sequences", async () => {
+  const { stories } = await runSequence(variantOf("raft", "correct"), "forgotten-election", 4);
+  expect(stories.slice(0, 4).map((story) => story.includes("was cut off"))).toEqual([
+    true,
+    true,
+    false,
+    true,
+  ]);
+});

@@ -47,7 +47,8 @@ export function drawTerms(
   const sequences = specs.flatMap((spec) =>
     spec.kind === "term" ? (spec as typeof spec & TermSpec).sequences : [],
   );
-  const patterns = drawPatterns(drawn, sequences, keys, draw.at("patterns"));
+  // A program has time for few runs, so each of its sequences must start from a healthy cluster.
+  const patterns = drawPatterns(drawn, sequences, keys, draw.at("patterns"), api.machines !== undefined);
   const terms = [...patterns.map(({ fault }) => fault), ...readBacks].map((fault, index) => ({
     ...fault,
     id: `t${index + 1}`,

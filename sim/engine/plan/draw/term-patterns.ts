@@ -216,6 +216,15 @@ const retried: DrawPattern = (drawn) => {
   return { fault: { ...fault, lingerMs: LINGER_MS }, sessions: [], waiting: ["peer"] };
 };
 
+/**
+ * Gives all replicas time to catch up. One that lags would start elections that it cannot win, and the next sequence may need the
+ * winner's term to follow directly on that of the old leader.
+ */
+const recovering: DrawPattern = (drawn) => {
+  const { cut: _cut, ...fault } = failover(drawn);
+  return { fault: { ...fault, lingerMs: 4 * LINGER_MS }, sessions: [], waiting: ["leader"] };
+};
+
 /** Two candidates are interrupted in their election, while they are waiting for their disks. */
 const campaigning: DrawPattern = (drawn) => ({
   fault: { ...failover(drawn), slowDisks: drawn.order, slowFactor: 12, interruptsElection: true, syncing: 2 },
@@ -383,17 +392,19 @@ const SEQUENCES: Readonly<Record<SequenceName, readonly DrawPattern[]>> = {
 /**
  * Assigns a pattern of faults and operations to each leader term. The named sequences of patterns are shuffled, so that one run
  * includes many different ones.
+ * @param recovers whether each sequence is followed by a term without faults
  */
 export function drawPatterns(
   terms: readonly TermFault[],
   names: readonly SequenceName[],
   keys: KeyRotation,
   draw: Draw,
+  recovers: boolean,
 ): Pattern[] {
   const patterns = names
     .map((name, index) => ({ name, rank: draw.at(index).uniform("rank") }))
     .sort((a, b) => a.rank - b.rank)
-    .flatMap(({ name }) => SEQUENCES[name]);
+    .flatMap(({ name }) => [...SEQUENCES[name], ...(recovers ? [recovering] : [])]);
   return terms.map((term, index) =>
     (patterns[index % patterns.length] as DrawPattern)(term, keys, draw.at(index)),
   );
