@@ -1,3 +1,4 @@
+import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { describe, expect, test } from "vitest";
@@ -30,6 +31,20 @@ describe("the saved reference plans for determinism", () => {
   test.each(files)("%s reproduces its recorded trace hash", async (file) => {
     expect((await replayFile(file)).traceHash).toBe(golden[file]);
   });
+
+  const ofServices = JSON.parse(readFileSync(here("service-hashes.json"), "utf8"))[process.versions.node];
+  // Only some versions of Node.js have recorded hashes. `.ci/run versions` downloads them all.
+  test.runIf(ofServices !== undefined)(
+    "of a service keep the hash that covers the texts of its problems",
+    () => {
+      const file = "power-loss-notes.plan.json";
+      const printed = execFileSync(process.execPath, [
+        here("print-hashes.js"),
+        here(`service-plans/${file}`),
+      ]);
+      expect(JSON.parse(String(printed))).toEqual({ [file]: ofServices[file] });
+    },
+  );
 
   test("compareHashes lists each plan whose hash differs, is missing or is new", async () => {
     const { compareHashes } = (await import(

@@ -122,6 +122,9 @@ const READ_RESULTS = {
   unlisted: "does not list it",
 };
 
+/** The texts of a problem are recorded in the trace. Rewording one makes the traces that users have saved fail to replay. */
+const responseNote = (response: string): string => `The last answer: ${response}`;
+
 /** @param write the lost creation or deletion. For a deletion, `creator` is the operation that created the resource */
 function lostWrite(
   write: Quoted,
@@ -133,7 +136,7 @@ function lostWrite(
     check: result === "shown" ? "deleted-stays-deleted" : "created-stays-readable",
     route: write.label,
     summary: `${write.request} was acknowledged with ${write.status} (${write.operation}), but at the end ${read.request} ${READ_RESULTS[result]}`,
-    note: `The last response to that read: ${read.response}`,
+    note: responseNote(read.response),
     operations: [creator ?? [], write.operation].flat(),
   };
 }
@@ -142,6 +145,6 @@ const lastingFailure = ({ label, request, response }: Quoted): Problem => ({
   check: "no-lasting-5xx",
   route: label,
   summary: `${request} kept failing until the end, when no fault was active`,
-  note: `The last response to that read: ${response}`,
+  note: responseNote(response),
   operations: [],
 });
