@@ -15,11 +15,16 @@ export {
 } from "../../services/machine-file/service-system.ts";
 export { program } from "../library/program-machine.ts";
 export { cache, type CacheSettings } from "../library/cache-machine.ts";
-export { objectsOf, s3, type S3Machine } from "../../services/backends/s3/s3-machine.ts";
-export type { S3Settings } from "../../services/backends/s3/s3-server.ts";
+export { objectsOf, s3 } from "../../services/backends/s3/s3-machine.ts";
+export type {
+  HttpMachine,
+  S3Machine,
+  S3Settings,
+  SmtpMachine,
+  SmtpSettings,
+} from "../../services/backends/provider-machines.ts";
 export type { Mail, S3Object } from "../../services/backends/store-access.ts";
-export { mailsOf, smtp, type SmtpMachine } from "../../services/backends/smtp/smtp-machine.ts";
-export type { SmtpSettings } from "../../services/backends/smtp/smtp-server.ts";
+export { mailsOf, smtp } from "../../services/backends/smtp/smtp-machine.ts";
 export {
   mongodb,
   type MongodbMachine,
@@ -30,7 +35,7 @@ export { documentsOf, replyOf, rowsOf } from "../../services/databases/final-sta
 export type { Effect } from "../../services/stores/effect.ts";
 export { effectsOf } from "../../services/effects/effects-of.ts";
 export type { Trouble } from "../../services/backends/trouble.ts";
-export { http, type HttpMachine } from "../../services/backends/http/http-machine.ts";
+export { http } from "../../services/backends/http/http-machine.ts";
 export type {
   HttpCall,
   HttpSettings,

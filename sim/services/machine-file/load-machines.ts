@@ -5,7 +5,7 @@ import { BackendError } from "../backends/backend-error.ts";
 import type { BackendMachine } from "../backends/backend-machine.ts";
 import { loadHttp } from "../backends/http/http-machine.ts";
 import { loadInstalled } from "../backends/installed/installed-machine.ts";
-import { loadPostgres } from "../databases/postgres/machine.ts";
+import { loadPostgres } from "../databases/postgres/load-pglite.ts";
 import { loadS3 } from "../backends/s3/s3-machine.ts";
 import { loadSmtp } from "../backends/smtp/smtp-machine.ts";
 import type { GivenFiles } from "../nodejs/files/given-files.ts";

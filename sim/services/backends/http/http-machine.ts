@@ -2,16 +2,11 @@
 import type { Program } from "../../nodejs/program/program.ts";
 import { identityFor } from "../../nodejs/tls/public-authority.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
+import type { HttpMachine } from "../provider-machines.ts";
 import type { RouteAccess } from "../store-access.ts";
 import type { RecordedProvider } from "./recorded-provider.ts";
 import type { serve } from "./http-server.ts";
 import type { HttpSettings } from "./http-settings.ts";
-
-export interface HttpMachine {
-  // The state's type is private to the user's routes.
-  // oxlint-disable-next-line typescript/no-explicit-any
-  readonly http: HttpSettings<any>;
-}
 
 /** Defines a mock third-party service. Faults can disconnect it but never crash it. The `trouble` setting controls its failures. */
 export function http<State = undefined>(settings: HttpSettings<State>): HttpMachine {

@@ -16,7 +16,10 @@ export interface Software {
 }
 
 /** The host's platform and environment: normally `process`, but tests pass a fake. */
-export type Computer = Pick<NodeJS.Process, "platform" | "env">;
+export interface Computer {
+  readonly platform: string;
+  readonly env: Readonly<Record<string, string | undefined>>;
+}
 
 /** The conda environment that the jobs of `init ci` and the image of `--container` create. */
 export const CONDA_PREFIX = "/opt/cache-sim";

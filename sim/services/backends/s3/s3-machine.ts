@@ -5,11 +5,8 @@ import { NEEDS } from "../needs.ts";
 import { findPackages } from "../optional-packages.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
 import type { ObjectAccess, S3Object } from "../store-access.ts";
-import type { S3Settings, serve } from "./s3-server.ts";
-
-export interface S3Machine {
-  readonly s3: S3Settings;
-}
+import type { S3Machine, S3Settings } from "../provider-machines.ts";
+import type { serve } from "./s3-server.ts";
 
 /** Defines an S3 server that accepts any credentials. Faults can disconnect it but never crash it; `trouble` sets its failures. */
 export function s3(settings: S3Settings = {}): S3Machine {

@@ -8,16 +8,10 @@ import https from "node:https";
 import { buffer } from "node:stream/consumers";
 import type { ServerIdentity } from "../../nodejs/tls/public-authority.ts";
 import type { ObjectAccess } from "../store-access.ts";
-import { awaitFate, drawFate, type ProviderSettings, type TroubleSource } from "../trouble.ts";
+import type { S3Settings } from "../provider-machines.ts";
+import { awaitFate, drawFate, type TroubleSource } from "../trouble.ts";
 import { normalizeRequest, type S3Request } from "./s3-request.ts";
 import { readObjects, type S3Response, type Send, startS3rver, writeObject } from "./s3rver.ts";
-
-export interface S3Settings extends ProviderSettings {
-  /** The buckets that exist when a run starts. Each also has the host name `BUCKET.MACHINE`. */
-  readonly buckets?: readonly string[];
-  /** The port to listen on. Default: 80 for HTTP and 443 for HTTPS. */
-  readonly port?: number;
-}
 
 export interface S3Serving extends TroubleSource {
   /** The main file of the S3rver package. */

@@ -4,12 +4,9 @@ import { contentsOf } from "../contents.ts";
 import { NEEDS } from "../needs.ts";
 import { findPackages } from "../optional-packages.ts";
 import { loadBackendProgram, type BackendMachine } from "../backend-machine.ts";
-import type { serve, SmtpSettings } from "./smtp-server.ts";
+import type { SmtpMachine, SmtpSettings } from "../provider-machines.ts";
+import type { serve } from "./smtp-server.ts";
 import type { Mail } from "../store-access.ts";
-
-export interface SmtpMachine {
-  readonly smtp: SmtpSettings;
-}
 
 /** Defines a mail server that accepts any login. Faults can disconnect it but never crash it; `trouble` sets its failures. */
 export function smtp(settings: SmtpSettings = {}): SmtpMachine {

@@ -6,15 +6,9 @@ import type { Server, Socket } from "node:net";
 import type { Readable } from "node:stream";
 import { buffer } from "node:stream/consumers";
 import type { ServerIdentity } from "../../nodejs/tls/public-authority.ts";
-import { awaitFate, drawFate, type ProviderSettings, type TroubleSource } from "../trouble.ts";
+import type { SmtpSettings } from "../provider-machines.ts";
+import { awaitFate, drawFate, type TroubleSource } from "../trouble.ts";
 import type { Mail } from "../store-access.ts";
-
-export interface SmtpSettings extends ProviderSettings {
-  /** The port to listen on. Default: 25 and 587 with STARTTLS, and 465 with TLS. */
-  readonly port?: number;
-  /** The port of an HTTP API, in which `GET /last?to=ADDRESS` waits for mail to that address and returns the latest as JSON. */
-  readonly mailboxPort?: number;
-}
 
 export interface SmtpServing extends TroubleSource {
   readonly packages: readonly [server: string, parser: string];
