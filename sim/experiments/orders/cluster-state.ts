@@ -68,11 +68,8 @@ export function createStateSpace(scope: SearchScope, transitions: Transitions): 
       const underWay = state.underWay.filter((each, at) => at !== taken && !isNeedless(each, machines));
       for (const each of transition.sent) if (!isNeedless(each, machines)) underWay.push(each);
       const called = input.call === null ? state.clients : afterCall(state.clients, input);
-      return clusterState(
-        machines,
-        underWay,
-        transition.answers.size === 0 ? called : afterAnswers(called, transition),
-      );
+      const clients = transition.answers.size === 0 ? called : afterAnswers(called, transition);
+      return clusterState(machines, underWay, clients);
     },
   };
 }

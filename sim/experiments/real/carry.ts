@@ -13,9 +13,6 @@ export interface MessageTap {
 /** Pipes a real socket to a simulated one and back, so that all bytes are subject to the simulated network's delays and faults. */
 export function carry(real: RealSocket, simulated: Socket, act: RunAsEvent, tap?: MessageTap): void {
   let isOver = false;
-  const over = (): void => {
-    isOver = true;
-  };
   real.on("data", (bytes) =>
     act(() => {
       if (isOver) return;
@@ -30,7 +27,7 @@ export function carry(real: RealSocket, simulated: Socket, act: RunAsEvent, tap?
     act(() => {
       // Do not reset after a clean close in both directions, because the simulated socket may still have bytes to deliver.
       if (isOver || (real.readableEnded && real.writableFinished)) return;
-      over();
+      isOver = true;
       simulated.reset();
     }),
   );
@@ -43,7 +40,7 @@ export function carry(real: RealSocket, simulated: Socket, act: RunAsEvent, tap?
     drained: () => void real.resume(),
     ended: () => void real.end(),
     closed(problem) {
-      over();
+      isOver = true;
       if (problem === null) real.destroySoon();
       else real.resetAndDestroy();
     },

@@ -124,22 +124,8 @@ export async function openOwnDisk(folder: string, reaper: Reaper): Promise<OwnDi
       const asUser = isRoot()
         ? []
         : ["unshare", `--map-user=${process.getuid?.()}`, `--map-group=${process.getgid?.()}`];
-      return {
-        ...start,
-        command: "nsenter",
-        args: [
-          ...enter,
-          "-t",
-          String(id),
-          ...asUser,
-          "sh",
-          "-c",
-          `cd "$0" && exec "$@"`,
-          own,
-          command,
-          ...args,
-        ],
-      };
+      const inFolder = ["sh", "-c", `cd "$0" && exec "$@"`, own, command, ...args];
+      return { ...start, command: "nsenter", args: [...enter, "-t", String(id), ...asUser, ...inFolder] };
     },
     async fill(isFull) {
       wanted.isFull = isFull;

@@ -54,14 +54,8 @@ export class ProcessPause extends Processor {
   private takeTurns(isStopped: boolean, costUs: number): void {
     this.halt(isStopped);
     const dueUs = this.clock.nowUs + (isStopped ? costUs : TURN_US);
-    this.nextTurn = this.clock.schedule(
-      dueUs,
-      0,
-      WORLD_LANE,
-      this.cause,
-      () => this.takeTurns(!isStopped, costUs),
-      true,
-    );
+    const toggle = (): void => this.takeTurns(!isStopped, costUs);
+    this.nextTurn = this.clock.schedule(dueUs, 0, WORLD_LANE, this.cause, toggle, true);
   }
 
   private halt(isStopped: boolean): void {

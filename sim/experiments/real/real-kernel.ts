@@ -61,20 +61,16 @@ export class RealKernel extends EventQueue implements Kernel {
   }
 
   /** Runs code as an event that has an external cause, such as bytes arriving from a process. */
-  act(cause: Cause, lane: number, work: () => void): void {
+  act(cause: Cause, lane: number, work: () => void, parent = -1): void {
     if (this.isOver) return;
-    this.perform(cause, lane, -1, 0, work);
+    this.perform(cause, lane, parent, 0, work);
     this.arm();
   }
 
   /** Returns a function that later runs code as a continuation of the current event, for example when a response arrives. */
   later(): (work: () => void) => void {
     const { cause, lane, parent } = this;
-    return (work) => {
-      if (this.isOver) return;
-      this.perform(cause, lane, parent, 0, work);
-      this.arm();
-    };
+    return (work) => this.act(cause, lane, work, parent);
   }
 
   fail(error: unknown): void {
@@ -137,10 +133,8 @@ export class RealKernel extends EventQueue implements Kernel {
     const idleUs = this.idleUs();
     if (idleUs === Infinity) return;
     if (idleUs > TIMER_US) {
-      this.timer = setTimeout(
-        () => this.arm(),
-        Math.min(Math.floor((idleUs - TIMER_US) / 1000) + 1, 1_000_000),
-      );
+      const waitMs = Math.min(Math.floor((idleUs - TIMER_US) / 1000) + 1, 1_000_000);
+      this.timer = setTimeout(() => this.arm(), waitMs);
       return;
     }
     this.turn = setImmediate(() => {
