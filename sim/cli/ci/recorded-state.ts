@@ -65,23 +65,10 @@ export async function recordedStateOf(
         ? []
         : variablesIn(await readScript(resolve(root, source), { name: source }));
     for (const name of named) if (programs[0]?.variables[name] === undefined) variables.add(name);
-    commands.push(
-      shellWords([
-        "npx",
-        "cache-sim",
-        "record",
-        "--yes",
-        ...(ofTests ? ["--as", "tests"] : ["--send"]),
-        "--system",
-        shown,
-        "--",
-        ...words,
-      ]),
-    );
-    const [state, there] = [
-      shellWords([`./${relative(cwd, resolve(root, ".cache-sim"))}`]),
-      `"$project"/${shellWords([shown])}`,
-    ];
+    const flags = ["--yes", ...(ofTests ? ["--as", "tests"] : ["--send"]), "--system", shown];
+    commands.push(shellWords(["npx", "cache-sim", "record", ...flags, "--", ...words]));
+    const state = shellWords([`./${relative(cwd, resolve(root, ".cache-sim"))}`]);
+    const there = `"$project"/${shellWords([shown])}`;
     sharing.push(`[ ! -f ${there} ] || cp -R --parents ${state} ${shellWords([shown])} "$project"`);
   }
   return {

@@ -89,11 +89,14 @@ export async function runExperiment(
       if (obstacle === undefined) session.baseWords.set(row, word);
       else session.experiment.obstacles.set(jobName(row), obstacle);
     }
-    const doubtful = rowsWith(session, ({ verdict, needsRuns }) => verdict !== "known" || needsRuns);
+    const unexcused = failuresIn(session).filter(
+      ({ verdict, needsRuns }) => verdict !== "known" || needsRuns,
+    );
+    const doubtful = rowsOf(session, unexcused);
     await repeatCampaign(session, doubtful, FIRST_RUNS_MS);
     // Also rerun the known failures. The baseline report may be older than the base commit, and excuse a bug that has since been
     // fixed.
-    const excused = rowsWith(session, () => true).filter((row) => !doubtful.includes(row));
+    const excused = rowsOf(session, failuresIn(session)).filter((row) => !doubtful.includes(row));
     await repeatCampaign(session, excused, COMMAND_MS_MIN);
     await replayFailingSeeds(session);
     await addSeeds(session);
@@ -101,12 +104,8 @@ export async function runExperiment(
     session.experiment.decidingBudgetMs = budgetMs - Math.min(0, session.leftMs()) + 2 * lackingMs(session);
     // Without a baseline report, also run the jobs that had no failures on the base commit. That reveals dropped guarantees, lost
     // coverage and changed costs.
-    if (baseline === null)
-      await repeatCampaign(
-        session,
-        document.rows.filter((row) => !doubtful.includes(row)),
-        0,
-      );
+    const others = document.rows.filter((row) => !doubtful.includes(row));
+    if (baseline === null) await repeatCampaign(session, others, 0);
     return session.experiment;
   } finally {
     for (const path of lent) rmSync(path, { recursive: true, force: true });
@@ -121,13 +120,9 @@ function failuresIn({ document, baseline, experiment }: Session): JudgedFailure[
   );
 }
 
-function rowsWith(session: Session, isWanted: (judged: JudgedFailure) => boolean): DocumentRow[] {
-  const jobs = new Set(
-    failuresIn(session)
-      .filter(isWanted)
-      .map(({ failure }) => jobName(failure)),
-  );
-  return session.document.rows.filter((row) => jobs.has(jobName(row)));
+function rowsOf({ document }: Session, failures: readonly JudgedFailure[]): DocumentRow[] {
+  const jobs = new Set(failures.map(({ failure }) => jobName(failure)));
+  return document.rows.filter((row) => jobs.has(jobName(row)));
 }
 
 type Batch = readonly [DocumentRow, ...DocumentRow[]];
@@ -158,15 +153,8 @@ async function repeatCampaign(
     if (row.system !== undefined && isServiceFile(row.system))
       await commandIn(base, ["plan", scenarioWord(row, cwd), ...subjectFlags(row), "--seed", "1"], shareMs());
     const count = Math.min(countSeeds(seeds), Math.max(1, ...batch.map(({ tally }) => tally.seedCount)));
-    experiment.repeated.push(
-      ...(await runBatch(
-        session,
-        base,
-        batch,
-        { first: seeds.first, last: seeds.first + count - 1 },
-        shareMs(),
-      )),
-    );
+    const firstSeeds = { first: seeds.first, last: seeds.first + count - 1 };
+    experiment.repeated.push(...(await runBatch(session, base, batch, firstSeeds, shareMs())));
   }
 }
 
@@ -209,8 +197,7 @@ async function addSeeds(session: Session): Promise<void> {
   let slowdown = 1;
   for (;;) {
     await examineSuspects(session);
-    const jobs = new Set(unsettledFailures(failuresIn(session)).map(({ failure }) => jobName(failure)));
-    const rows = document.rows.filter((row) => jobs.has(jobName(row)));
+    const rows = rowsOf(session, unsettledFailures(failuresIn(session)));
     const [leftMs, pairMs] = [session.leftMs(), 2 * msPerSeed(document, rows)];
     const count = nextRoundSize(sizes, leftMs / (slowdown * pairMs));
     if (rows.length === 0 || count === 0) return;

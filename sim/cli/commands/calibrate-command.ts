@@ -18,11 +18,8 @@ import { isDiskFull } from "../write-problem.ts";
 
 async function calibrate(context: CliContext, flags: CalibrateFlags, word?: string): Promise<ExitCode> {
   if (flags.cpu !== undefined) {
-    if (
-      [word, flags.network, flags.disk, flags.column, flags.unit, flags.decimal].some(
-        (given) => given !== undefined,
-      )
-    )
+    const forLatencies = [word, flags.network, flags.disk, flags.column, flags.unit, flags.decimal];
+    if (forLatencies.some((given) => given !== undefined))
       throw new UsageError(
         "--cpu goes only with --policy and --folder: measure latencies in a command of their own",
       );

@@ -158,12 +158,8 @@ function searchBytes(memoryMib: number | undefined): number {
 function formatNamed(name: string): HistoryFormat {
   const known = formatByName(name);
   if (known !== undefined) return known;
-  throw unknownName(
-    "--format",
-    "formats",
-    name,
-    historyFormats.map((format) => format.name),
-  );
+  const names = historyFormats.map((format) => format.name);
+  throw unknownName("--format", "formats", name, names);
 }
 
 function expectationCalled(name: string): Expectation {

@@ -1,4 +1,4 @@
-import { createReadStream, readdirSync, type Stats, statSync } from "node:fs";
+import { createReadStream, readdirSync, statSync } from "node:fs";
 import { basename, dirname, extname, join, relative, resolve } from "node:path";
 import { readVerdictTable, VERDICT_TABLE, verdictTableFile } from "../../engine/check/verdict-table.ts";
 import type { RecordedVerdict } from "../../engine/check/checked-recording.ts";
@@ -91,18 +91,14 @@ function withoutMachineLogs(files: readonly string[], all: readonly string[]): r
   return files.filter((file) => basename(file) === "history.edn" || !isWithinRun(dirname(file)));
 }
 
+/** A file that cannot be accessed gets the size 0. Opening it later reports the reason. */
 function fileSource(file: string, expected: RecordedVerdict | null): CheckSource {
-  const { size = 0 } = statsOf(file) ?? {};
-  return { file, expected, bytes: size, open: () => unpack(createReadStream(file)) };
+  const bytes = tryOr(() => statSync(file).size, 0);
+  return { file, expected, bytes, open: () => unpack(createReadStream(file)) };
 }
 
 function isFolder(path: string): boolean {
-  return statsOf(path)?.isDirectory() ?? false;
-}
-
-/** Returns the file's status, or undefined if it cannot be accessed. Opening the file later reports the reason. */
-function statsOf(path: string): Stats | undefined {
-  return tryOr(() => statSync(path), undefined);
+  return tryOr(() => statSync(path).isDirectory(), false);
 }
 
 const REPORT = /^(?:(.*)[/\\])?client-\d+[/\\](?:operations|watch)\.json(?:\.gz)?$/;

@@ -85,12 +85,7 @@ async function compareBuilds(
     printLines(stdout, renderCompared(rows, { commandOf, isPartial }, page));
     if (work.exitCode !== null) return work.exitCode;
     const [only, ...others] = compared;
-    if (
-      only !== undefined &&
-      only.difference !== null &&
-      !("endsThread" in only.difference) &&
-      others.length === 0
-    ) {
+    if (others.length === 0 && only?.difference && !("endsThread" in only.difference)) {
       const { job, seed } = only;
       printLines(stdout, ["", ...(await comparedEvents(registry, job, seed, buildsOf(job), page))]);
     }

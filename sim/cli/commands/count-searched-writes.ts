@@ -24,11 +24,8 @@ export const suggestedBudget = (surveyCpuMs: number): string =>
  */
 export async function countSearchedWrites(stderr: NodeJS.WriteStream, file: string): Promise<number> {
   try {
-    return await showWhile(
-      createStatusLine(stderr, "when slow"),
-      "Counting the writes to search",
-      survey(file),
-    );
+    const status = createStatusLine(stderr, "when slow");
+    return await showWhile(status, "Counting the writes to search", survey(file));
   } catch (error) {
     // Only warn, because the generated system definition works without the count, and a later search will report the same error
     // in full.

@@ -205,11 +205,8 @@ async function goOn(conversation: Conversation, answers: Answers): Promise<Round
   // For compatibility, `init service FILE` exits with 0 whenever it creates a new definition file for the service, even if the
   // service cannot be tested yet.
   const isOk = !isBlocked || (program !== undefined && before === undefined);
-  return {
-    result,
-    question,
-    code: discovery.isUnloadable === true ? EXIT.usage : isOk ? EXIT.ok : EXIT.violation,
-  };
+  if (discovery.isUnloadable === true) return { result, question, code: EXIT.usage };
+  return { result, question, code: isOk ? EXIT.ok : EXIT.violation };
 }
 
 /** Runs the user's build command, which is all that `init` runs outside the simulator. Its output stays off stdout. */
@@ -225,10 +222,8 @@ function build({ context, root, print }: Conversation, command: string): void {
     maxBuffer: Infinity,
   });
   if (ended.status === 0) return;
-  printLines(
-    stderr,
-    `${ended.stdout}${ended.stderr}`.trimEnd().split("\n").slice(-BUILD_LINES_MAX).map(visible),
-  );
+  const output = `${ended.stdout}${ended.stderr}`.trimEnd().split("\n");
+  printLines(stderr, output.slice(-BUILD_LINES_MAX).map(visible));
   throw new UsageError(`--build: the command ended with ${ended.signal ?? `code ${ended.status}`}`);
 }
 

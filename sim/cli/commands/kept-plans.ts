@@ -280,14 +280,8 @@ function identityOf(
     shape,
   }: Pick<SavedFailure, "kind" | "invariant"> & { readonly shape: readonly string[] },
 ): string {
-  if (kind === "bound" || name === MISMATCH)
-    return findingIdentity({
-      kind: name === MISMATCH ? MISMATCH : "bound",
-      policy,
-      name,
-      shape: null,
-      scenario,
-    });
+  if (name === MISMATCH) return findingIdentity({ kind: MISMATCH, policy, name, shape: null, scenario });
+  if (kind === "bound") return findingIdentity({ kind, policy, name, shape: null, scenario });
   return findingIdentity({ kind: kind === "violation" ? kind : "error", policy, name, shape, scenario });
 }
 

@@ -51,9 +51,6 @@ export function readScenarios(files: readonly string[]): { scenarios: Scenario[]
 function rankOf({ tags, isShipped }: Scenario): number {
   if (tags.includes(SCENARIO_SETS.core)) return 0;
   if (isShipped !== true) return 1;
-  return [SCENARIO_SETS.general, SCENARIO_SETS.dense, SCENARIO_SETS.replicas].some((set) =>
-    tags.includes(set),
-  )
-    ? 2
-    : 3;
+  const generalSets = [SCENARIO_SETS.general, SCENARIO_SETS.dense, SCENARIO_SETS.replicas];
+  return generalSets.some((set) => tags.includes(set)) ? 2 : 3;
 }

@@ -103,10 +103,8 @@ export function createPreparer(
     },
     async start(subject) {
       const limit = startRunLimit(STARTS_PER_LIMIT * runLimit);
-      const prepared = await perform(
-        { kind: "prepare", step: "start", subject, tracksCode },
-        limit.signal,
-      ).finally(limit.clear);
+      const task = { kind: "prepare", step: "start", subject, tracksCode } as const;
+      const prepared = await perform(task, limit.signal).finally(limit.clear);
       const { firstStart: found, firstStartError: error } = prepared ?? {};
       if (error !== undefined)
         printNote(

@@ -62,12 +62,8 @@ export function environmentOf(wishes: ContainerOptions): ContainerSetup {
   const files = (systems.length > 0 ? systems : projectFiles(cwd).systems).map((file) => resolve(cwd, file));
   const { backends, folders } = readMachineFiles(files);
   const starts = [cwd, ...folders].filter((folder) => !/[\\/]node_modules(?:[\\/]|$)/.test(folder));
-  const projects = [...new Set(starts.flatMap((start) => installFolder(start, root) ?? []))].map(
-    (folder) => ({
-      folder,
-      packages: packagesIn(folder),
-    }),
-  );
+  const installFolders = new Set(starts.flatMap((start) => installFolder(start, root) ?? []));
+  const projects = [...installFolders].map((folder) => ({ folder, packages: packagesIn(folder) }));
   const covered = [...new Set(projects.flatMap(({ packages }) => packages))].map((folder) =>
     join(folder, "node_modules"),
   );

@@ -20,12 +20,10 @@ const TITLES: Readonly<Record<string, string>> = {
   redis: "Redis",
 };
 
-const sizeText = (bytes: number): string =>
-  bytes < 1e6
-    ? `${Math.ceil(bytes / 1e3)} kB`
-    : bytes < 1e10
-      ? `${Math.ceil(bytes / 1e6)} MB`
-      : `${Math.ceil(bytes / 1e9)} GB`;
+function sizeText(bytes: number): string {
+  if (bytes < 1e6) return `${Math.ceil(bytes / 1e3)} kB`;
+  return bytes < 1e10 ? `${Math.ceil(bytes / 1e6)} MB` : `${Math.ceil(bytes / 1e9)} GB`;
+}
 
 export const storeText = (peer: Peer): string =>
   visible(
@@ -79,14 +77,10 @@ export function createUser(
         `${shown}, and ${limit}`,
         ...largest.map((table) => visible(`  ${table.name}: ${sizeText(table.bytes)}`)),
       ];
+      const question =
+        "Copy the database without the rows of these tables? Say no if this may be production.";
       if (yes || names.length === 0) dialog.say(lines);
-      else if (
-        await dialog.confirm(
-          lines,
-          "Copy the database without the rows of these tables? Say no if this may be production.",
-        )
-      )
-        return [...without, ...names];
+      else if (await dialog.confirm(lines, question)) return [...without, ...names];
       const flags = commandLine(names.flatMap((name) => ["--without", name]));
       return {
         refusal: `${limit}: use a smaller database${names.length === 0 ? "" : `, or record with ${flags}`}`,

@@ -65,11 +65,8 @@ async function senderOf(
 ): Promise<(watched: WatchedCommand) => Promise<Variables>> {
   const { root, shell } = project;
   const file = fileFor(false);
-  const {
-    source,
-    port: wanted,
-    exclude = [],
-  } = file !== undefined && isRecorded(root, file) && !isOfTests(root, file) ? recordedIn(root, file) : {};
+  const isOfService = file !== undefined && isRecorded(root, file) && !isOfTests(root, file);
+  const { source, port: wanted, exclude = [] } = isOfService ? recordedIn(root, file) : {};
   if (file === undefined || source === undefined)
     throw new UsageError(
       "--send: there is no recorded machine file with a request file here: record once without --send",

@@ -103,10 +103,8 @@ export function startCommand(
       return /^y(?:es)?$/i.test(answer?.trim() ?? "");
     },
     stop(signal, pids) {
-      for (const pid of new Set([
-        child.exitCode === null && child.signalCode === null ? child.pid : undefined,
-        ...pids,
-      ]))
+      const isRunning = child.exitCode === null && child.signalCode === null;
+      for (const pid of new Set([isRunning ? child.pid : undefined, ...pids]))
         try {
           if (pid === undefined) continue;
           if (process.platform === "win32")
