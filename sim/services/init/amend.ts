@@ -85,12 +85,8 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
   },
   // Preload the project's CommonJS compiler if its JavaScript failed as an ES module.
   ({ boot, app }) => {
-    if (
-      !/ReferenceError: (?:__dirname|__filename|require|module|exports) is not defined/.test(
-        troubleOf(boot, app),
-      )
-    )
-      return;
+    const needsCommonJs = /ReferenceError: (?:__dirname|__filename|require|module|exports) is not defined/;
+    if (!needsCommonJs.test(troubleOf(boot, app))) return;
     const hook = REQUIRE_HOOKS.find((name) => resolveInProject(name, app.launch.program) !== null);
     const options = variablesOf(app)["NODE_OPTIONS"] ?? "";
     if (hook !== undefined && !options.includes(hook))
@@ -108,12 +104,8 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
   },
   // Set the container's environment variables if the program may have failed because one was undefined.
   ({ boot, app, seen }) => {
-    if (
-      !/undefined \(reading '(?:split|replace|includes)'\)|"paths?(?:\[\d\])?" argument/.test(
-        troubleOf(boot, app),
-      )
-    )
-      return;
+    const usesUndefined = /undefined \(reading '(?:split|replace|includes)'\)|"paths?(?:\[\d\])?" argument/;
+    if (!usesUndefined.test(troubleOf(boot, app))) return;
     for (const [name, value] of Object.entries(OF_CONTAINER)) if (seen.unset.has(name)) app.env[name] = value;
   },
   // Configure a first account if no login works, and the public URL if the program rejects the request's origin.
@@ -188,11 +180,8 @@ const PROGRAM_RULES: readonly Rule<{ app: App; seen: Seen; envBefore: string }>[
   // Add a machine for a mail host whose DNS lookup failed, since Nodemailer then never connects.
   ({ draft, boot: { record }, app }) => {
     for (const [name, host] of Object.entries(variablesOf(app))) {
-      if (
-        kindBy("variable", name) !== "smtp" ||
-        !record.unreachable?.some(({ text }) => text.includes(`"${host}"`))
-      )
-        continue;
+      const isUnreachable = record.unreachable?.some(({ text }) => text.includes(`"${host}"`));
+      if (kindBy("variable", name) !== "smtp" || !isUnreachable) continue;
       const port = Number(variablesOf(app)[name.replace(HOST_VARIABLE, "PORT")]) || 587;
       connectTarget(draft, app, { host, port, kind: "smtp" });
     }
@@ -269,12 +258,8 @@ const BACKEND_RULES: readonly Rule<{ backend: Backend; calls: readonly Call[] }>
   },
   // Create the MongoDB user whose login was rejected.
   ({ draft: { apps }, backend: { kind, settings, users }, calls }) => {
-    if (
-      kind !== "mongodb" ||
-      settings.replicaSet !== undefined ||
-      !hasError(calls, /Authentication ?failed/i)
-    )
-      return;
+    if (kind !== "mongodb" || settings.replicaSet !== undefined) return;
+    if (!hasError(calls, /Authentication ?failed/i)) return;
     const [user] = publicValues(apps[0], /(?:MONGO|DB|DATABASE).*USER/);
     const [password] = publicValues(apps[0], /(?:MONGO|DB|DATABASE).*PASS/);
     settings.users = { ...users, ...(user && password && { [user]: password }) };

@@ -74,11 +74,8 @@ export function machineFile(file: string, discovery: Discovery, mayShare = true)
     // Spread the shared `env`, so that variables added to it later, such as the first account, also reach the seed scripts.
     if (isSetup && "env" in rest && shared.env !== undefined)
       rest.env = new Code(list(["...settings.env", ...entriesOf(unlike(own.env ?? {}, shared.env))]));
-    return call(
-      "program",
-      quoted(program),
-      Object.keys(rest).length === 0 ? "settings" : list(["...settings", ...entriesOf(rest)]),
-    );
+    const settings = Object.keys(rest).length === 0 ? "settings" : list(["...settings", ...entriesOf(rest)]);
+    return call("program", quoted(program), settings);
   }
 
   const machines = [

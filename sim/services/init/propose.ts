@@ -141,14 +141,8 @@ function locate({ root, file, entry, answers }: InitRequest): {
         ? readdirSync(root).filter((name) => !isNamed && /\.sim\.[cm]?[jt]s$/.test(name))
         : [file];
     const isOfProject = error instanceof InitError || error instanceof BlockedError;
-    if (
-      !isOfProject ||
-      answers.build !== undefined ||
-      only === undefined ||
-      other !== undefined ||
-      !isFile(join(root, only))
-    )
-      throw error;
+    if (!isOfProject || answers.build !== undefined) throw error;
+    if (only === undefined || other !== undefined || !isFile(join(root, only))) throw error;
     return { file: only, project: undefined, read: [] };
   }
 }

@@ -62,15 +62,11 @@ function judge(
       ways: ["env"],
     });
   if (problem !== undefined) return blocked(whyNotStarted(draft, problem, unset));
+  const isFew = writes.workedCount < WORKING_SHARE_MIN * writes.count;
   // Report missing tables before login problems, because no account can work without them.
   const tables =
     missingTables && ({ problem: `The machine ${missingTables}`, ways: ["setup", "env"] } as const);
-  if (
-    tables &&
-    (proof.problem !== undefined ||
-      api?.login?.problem !== undefined ||
-      writes.workedCount < WORKING_SHARE_MIN * writes.count)
-  )
+  if (tables && (proof.problem !== undefined || api?.login?.problem !== undefined || isFew))
     return blocked(tables);
   if (proof.problem !== undefined)
     return blocked({
@@ -92,7 +88,6 @@ function judge(
       problem: `No login works: ${login.problem ?? "the protected routes reject the credentials that the login returns"}`,
       ways: recorded === undefined ? FOR_LOGIN : FOR_RECORDED_LOGIN,
     });
-  const isFew = writes.workedCount < WORKING_SHARE_MIN * writes.count;
   const status =
     proof.share === 0 || isFew ? "blocked" : proof.share >= 0.5 && isEnough ? "works" : "works-in-part";
   // `GET /` is the placeholder that a machine file gets when no route was found.
@@ -102,13 +97,11 @@ function judge(
       question: { problem: "No route but GET / was found", ways: ["from", "curl"] },
     };
   if (status !== "blocked" && isEnough) return { status, question: undefined };
-  if (install !== undefined) return { status, question: install };
+  const asking = (question: Question): Verdict => ({ status, question });
+  if (install !== undefined) return asking(install);
   const { cause, summary, operations: [first, ...others] = [] } = rootCause(writes) ?? {};
   if (cause === undefined || first === undefined)
-    return {
-      status,
-      question: { problem: "No request that writes is known to work", ways: ["from", "curl"] },
-    };
+    return asking({ problem: "No request that writes is known to work", ways: ["from", "curl"] });
   const more = others.length === 0 ? "" : ` and ${others.length} more`;
   const answer = shortened(first.answer ?? "", ANSWER_LENGTH_MAX);
   const route = wildcardOf(first.label.replaceAll(SLOT, "*"));
@@ -116,27 +109,21 @@ function judge(
     (cause === "server-error" && [...(logged ?? [])].findLast(([kind]) => route.test(kind))) || [];
   const refused = `${first.label}${more}: ${summary}${answer && ` (${answer})`}${error === undefined ? "" : `. It logged: ${error}`}`;
   if (otherPorts.length > 0 && writes.causes[0]?.cause === "not-found")
-    return {
-      status,
-      question: { problem: refused, ways: ["port", "from"], choices: otherPorts.map(String) },
-    };
+    return asking({ problem: refused, ways: ["port", "from"], choices: otherPorts.map(String) });
   const ways = WAYS[cause] ?? ["from", "curl"];
   const before = (way: Way): Question["ways"] => [way, ...ways.filter((each) => each !== way)];
   if (cause === "no-effect") {
     const problem = `${refused}. If the service keeps its state in memory, record a read that shows it`;
-    return { status, question: { problem, ways: ["from", "env"] } };
+    return asking({ problem, ways: ["from", "env"] });
   }
-  if (recorded !== undefined) return { status, question: { problem: refused, ways: before("env") } };
+  if (recorded !== undefined) return asking({ problem: refused, ways: before("env") });
   // If only a few writes work, another command-line flag is unlikely to fix the rest, so suggest recording real requests.
   if (isFew && writes.workedCount > 0)
-    return {
-      status,
-      question: {
-        problem: `Too few writing operations work. A recording would show how to call them. ${refused}`,
-        ways: before("from"),
-      },
-    };
-  return { status, question: { problem: refused, ways } };
+    return asking({
+      problem: `Too few writing operations work. A recording would show how to call them. ${refused}`,
+      ways: before("from"),
+    });
+  return asking({ problem: refused, ways });
 }
 
 /** Returns the most frequent cause of failure. "Not found" ranks last, since it usually follows from a failed creation request. */

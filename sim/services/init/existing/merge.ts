@@ -77,12 +77,8 @@ class Merger {
       const old = this.base.property(before, key)?.value;
       const isOperations = inner.join() === "operations";
       if (this.replaced.includes(inner.join(".")) && found !== undefined) {
-        this.replace(
-          found,
-          property,
-          inner,
-          !/^routes\(\{\s*"GET \/": null,?\s*\}/.test(this.own.codeOf(found.value)),
-        );
+        const isPlaceholder = /^routes\(\{\s*"GET \/": null,?\s*\}/.test(this.own.codeOf(found.value));
+        this.replace(found, property, inner, !isPlaceholder);
       } else if (this.isSame(old, property.value)) continue;
       else if (found === undefined) this.add(mine, property, inner, old);
       else if (key === "setup" && property.value.type === "ArrayExpression")
@@ -158,11 +154,8 @@ class Merger {
     const todo = this.own.commentsAbove(mine).find(({ value }) => value.startsWith(" TODO: list the routes"));
     const old = this.own.codeOf(mine).replaceAll(`\n${this.own.indentAt(mine.start)}`, "\n");
     const kept = isKept ? `${old.replaceAll(/^/gm, "// ")},\n` : "";
-    this.put(
-      (todo ?? mine).start,
-      mine.end,
-      kept + (todo === undefined ? this.unindented(now) : this.withComments(now)),
-    );
+    const code = todo === undefined ? this.unindented(now) : this.withComments(now);
+    this.put((todo ?? mine).start, mine.end, kept + code);
     this.note("replace", path, now.value);
   }
 
@@ -189,11 +182,8 @@ class Merger {
     const key = path.at(-1) ?? "";
     const inside = this.own.comments.filter(({ start, end }) => start > mine.start && end < mine.end);
     // Do not add back a route that the user has commented out.
-    if (
-      key.includes(" ") &&
-      inside.some(({ value }) => value.includes(`${key}"`) || value.includes(`${key}'`))
-    )
-      return;
+    const isCommentedOut = inside.some(({ value }) => value.includes(`${key}"`) || value.includes(`${key}'`));
+    if (key.includes(" ") && isCommentedOut) return;
     const isHidden = old !== undefined && mine.properties.some(({ type }) => type === "SpreadElement");
     if (isHidden) return this.note("by-hand", path, property.value);
     const todo = key === "login" ? inside.findIndex(({ value }) => value.trim() === LOGIN_TODO) : -1;

@@ -166,21 +166,16 @@ async function prepare(
     const problem = error.message
       .replace(/^.*?system\.machines\.\S+ /, "")
       .replace(/\. If it cannot run.*/, "");
-    if (
-      draft.setup !== undefined &&
-      backend === firstDatabase(draft) &&
-      isOfSetup(draft, draft.setup, problem)
-    ) {
+    const setup = backend === firstDatabase(draft) ? draft.setup : undefined;
+    if (setup !== undefined && isOfSetup(draft, setup, problem)) {
       Object.assign(draft, { setup: undefined, setupProblem: problem.replace(/^setup: /, "") });
       return prepare(draft, backend, inputs);
     }
     const { seeds, migrations } = backend;
-    if (backend.isGiven === true && seeds.length + migrations.length === 0)
-      throw new SystemFileError(`${name}: ${problem}`);
-    if (
-      seeds.length + migrations.length === 0 ||
-      !(error instanceof ProgramError || /^(?:setup|schema)|\.sql\b|has a command/.test(problem))
-    ) {
+    const hasSteps = seeds.length + migrations.length > 0;
+    if (backend.isGiven === true && !hasSteps) throw new SystemFileError(`${name}: ${problem}`);
+    const isOfStep = error instanceof ProgramError || /^(?:setup|schema)|\.sql\b|has a command/.test(problem);
+    if (!hasSteps || !isOfStep) {
       backend.leftOut = problem;
       return undefined;
     }

@@ -75,12 +75,8 @@ export async function servedDescription(
     const found = await findDescription(ask, path);
     if (!("description" in found)) continue;
     // If the API description is in a script, use the path of its page, since requesting the page may be what fills it in.
-    return tryDescription(
-      `GET ${found.path.endsWith(".js") ? path : found.path}`,
-      Buffer.from(found.description),
-      file,
-      notes,
-    );
+    const source = `GET ${found.path.endsWith(".js") ? path : found.path}`;
+    return tryDescription(source, Buffer.from(found.description), file, notes);
   }
   return [];
 }

@@ -75,12 +75,8 @@ export async function exploreApi(
   const basePath = tablePathOf(given);
   const written = new Set(Object.keys(own).filter((request) => JSON.stringify(own[request]) !== "{}"));
   async function list() {
-    const operations = await asGiven(
-      caller,
-      await findOperations(caller, leads, given?.procedurePath),
-      given,
-      leads,
-    );
+    const found = await findOperations(caller, leads, given?.procedurePath);
+    const operations = await asGiven(caller, found, given, leads);
     const { description, procedures } = operations;
     const registered =
       description === undefined
@@ -135,14 +131,8 @@ export async function exploreApi(
     open.wasRefused &&
     open.description?.source.startsWith("GET /") !== false &&
     !open.procedures?.routes.length;
-  const {
-    description,
-    procedures,
-    table,
-    registered,
-    mounted,
-    routes: known,
-  } = isHidden && Object.keys(caller.credentials).length > 0 ? await list() : open;
+  const listing = isHidden && Object.keys(caller.credentials).length > 0 ? await list() : open;
+  const { description, procedures, table, registered, mounted, routes: known } = listing;
   const apart = mounted.map((route) => routeAt(requestOf(route)).label);
   const routes = known.filter(({ label }) => !apart.includes(label));
   const ofLibraries = libraryWrites(mounted);

@@ -40,7 +40,8 @@ export async function findLogin(
   const leads = await withHeaders({ caller, routes: all, leads: given, guards, tried: [] });
   const search: LoginSearch = { caller, routes: all, leads, guards, tried: [] };
   const isAnswered = (leads.account ?? leads.headers ?? leads.signIn) !== undefined;
-  if (leads.own !== undefined && !isAnswered) await tryOwn(search, leads.own);
+  const own = isAnswered ? undefined : leads.own;
+  if (own !== undefined) await tryOwn(search, own);
   else {
     if (leads.headers !== undefined)
       await rate(search, { headers: leads.headers, isPrivate: true }, leads.headers);
@@ -56,10 +57,7 @@ export async function findLogin(
   const [useless] = search.tried;
   const problem = `${guards[0]?.route.label} answers HTTP ${guards[0]?.status}`;
   // Keep a successful sign-in even if it unlocked nothing, since some routes, such as webhooks, reject every user.
-  if (
-    useless?.login.settings !== undefined ||
-    (useless !== undefined && leads.own !== undefined && !isAnswered)
-  ) {
+  if (useless !== undefined && (useless.login.settings !== undefined || own !== undefined)) {
     caller.credentials = useless.credentials;
     return { ...useless.login, ...facts, isRefused: true };
   }

@@ -334,12 +334,9 @@ export async function learnBody(start: Shape, send: SendBody, optional: Optional
         !mentions(next.answer, path) &&
         next.answer.status !== 0 &&
         next.answer.status <= Math.max(499, answer.status);
-      if (
-        isAccepted(next.answer) ||
-        isSolved ||
-        schemas.size > schemaCount ||
-        missingIn(next.answer).some((each) => each.startsWith(`${path}.`))
-      ) {
+      const hasNewSchema = schemas.size > schemaCount;
+      const isNested = missingIn(next.answer).some((each) => each.startsWith(`${path}.`));
+      if (isAccepted(next.answer) || isSolved || hasNewSchema || isNested) {
         now = next;
         break;
       }

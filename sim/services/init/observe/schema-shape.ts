@@ -131,11 +131,8 @@ function textShape({ format: given, pattern, minLength, maxLength }: Fields, nam
   const range = `${min > 1 ? min : ""}..${max <= LENGTH_MAX ? max : ""}`;
   if (format !== undefined || (typeof pattern === "string" && range !== ".."))
     return orSchema([], { type: "string", format, pattern, minLength, maxLength });
-  return typeof pattern === "string"
-    ? `string(/${pattern}/)`
-    : range === ".."
-      ? "string"
-      : `string(${range})`;
+  if (typeof pattern === "string") return `string(/${pattern}/)`;
+  return range === ".." ? "string" : `string(${range})`;
 }
 
 function matches(pattern: string, text: string): boolean {

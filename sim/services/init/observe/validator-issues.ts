@@ -91,19 +91,8 @@ const formatShape = (format: string): Shape | undefined =>
   FORMATS[format.replace("-", "")] ?? OWN_FORMATS.find(([test]) => test.test(format))?.[1];
 
 /** Returns the shape that a Zod issue asks for. Zod 3 and Zod 4 name the same properties differently. */
-function shapeFor({
-  code,
-  expected,
-  values,
-  options,
-  format,
-  validation,
-  origin,
-  type,
-  minimum,
-  maximum,
-  inclusive,
-}: Fields): Shape | undefined {
+function shapeFor(issue: Fields): Shape | undefined {
+  const { code, expected, values, options, format, validation } = issue;
   const choices = listOf(values ?? options);
   if (choices.length > 0) return typeof choices[0] === "string" ? choices.join("|") : (choices[0] as Shape);
   if (code === "invalid_literal") return expected as Shape;
@@ -115,6 +104,7 @@ function shapeFor({
         ?.join("|")
     );
   if (code !== "too_small" && code !== "too_big") return FORMATS[textOf(format ?? validation)];
+  const { origin, type, minimum, maximum, inclusive } = issue;
   const [bound, step] = code === "too_small" ? [Number(minimum), 1] : [Number(maximum), -1];
   if (/^(?:number|int)$/.test(textOf(origin ?? type))) return inclusive === false ? bound + step : bound;
   if ((origin ?? type) !== "string" || bound > LENGTH_MAX) return undefined;

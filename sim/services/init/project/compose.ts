@@ -151,14 +151,10 @@ export function readCompose(
     const own = fieldsOf(fieldsOf(documentOf(file)["services"])[name]);
     const { service = own["extends"], file: written } = fieldsOf(own["extends"]);
     const other = written === undefined ? file : resolve(folder, textOf(written));
+    const otherFolder = other === file ? folder : dirname(other);
     const base =
       typeof service === "string"
-        ? serviceIn(
-            other,
-            other === file ? folder : dirname(other),
-            service,
-            enter(`${file}: ${name}`, outer),
-          )
+        ? serviceIn(other, otherFolder, service, enter(`${file}: ${name}`, outer))
         : {};
     const fields = normalized(own, folder);
     return merged(base, isIgnored(file) ? madeUp.inService(fields) : fields);

@@ -41,8 +41,9 @@ export function envFilesOf(
   named: readonly string[],
   hosts: readonly string[],
 ): Pick<App, "envFiles" | "fromFiles" | "secrets"> {
+  const othersIn = (each: string): string[] => OTHERS.map((name) => join(each, name)).filter(isFile);
   const usual = [...new Set([root, folder])].flatMap((each) =>
-    [...exampleIn(each, root, hosts), ...OTHERS.map((name) => join(each, name)).filter(isFile)].slice(0, 1),
+    [...exampleIn(each, root, hosts), ...othersIn(each)].slice(0, 1),
   );
   const isReplaced = (file: string): boolean => [root, folder].some((each) => file === join(each, ".env"));
   const envFiles = [...new Set([...usual, ...named.filter((file) => isFile(file) && !isReplaced(file))])];
@@ -57,12 +58,7 @@ export function envFilesOf(
   const ignored = ignoredAmong(examples);
   const fromFiles: Variables = {};
   const secrets: Variables = {};
-  for (const file of [
-    ...OTHERS.toReversed()
-      .map((name) => join(folder, name))
-      .filter(isFile),
-    ...envFiles,
-  ]) {
+  for (const file of [...othersIn(folder).toReversed(), ...envFiles]) {
     for (const [name, value] of Object.entries(readEnvFile(file, relative(root, file)))) {
       if (envFiles.includes(file) || isReplaced(file)) fromFiles[name] = value;
       if (examples.includes(file) && !ignored.has(file)) delete secrets[name];

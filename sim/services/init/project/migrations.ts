@@ -84,12 +84,8 @@ function dumpsIn(folder: string): { path: string; dialect: Kind }[] {
   const ignored = ignoredAmong(paths);
   return paths.flatMap((path) => {
     const text = ignored.has(path) ? "" : readFileSync(path, "utf8");
-    if (
-      !/\bcreate\s+table\b/i.test(text) ||
-      /\bautoincrement\b/i.test(text) ||
-      /sqlite/i.test(relative(folder, path))
-    )
-      return [];
+    const isSqlite = /\bautoincrement\b/i.test(text) || /sqlite/i.test(relative(folder, path));
+    if (isSqlite || !/\bcreate\s+table\b/i.test(text)) return [];
     return {
       path,
       dialect: /\bauto_increment\b|\bengine\s*=|\btable[^(\n]*`/i.test(text) ? "mysql" : "postgres",

@@ -64,11 +64,8 @@ export function packageManager(
   let [words, isEverywhere, isExec] = [rest, false, false];
   // npm also accepts its own options after the script name.
   for (let isFirst = true; ; isFirst = false) {
-    const { all, operands } = optionsOf(
-      words,
-      takesValue,
-      isFirst && name === "npm" && !/^(?:exec|x)$/.test(words[0] ?? ""),
-    );
+    const anywhere = isFirst && name === "npm" && !/^(?:exec|x)$/.test(words[0] ?? "");
+    const { all, operands } = optionsOf(words, takesValue, anywhere);
     const [verb = "", ...others] = operands;
     filters.push(...all(filter));
     for (const folder of all(/^(?:-C|--prefix|--dir|--cwd)$/)) follower.cd(folder, shell);

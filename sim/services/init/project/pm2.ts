@@ -55,16 +55,10 @@ export function pm2(follower: Follower, rest: readonly string[], shell: Shell): 
   if (/^(?:logs|save|list|monit)$/.test(file)) return;
   const config = isPm2File(file) ? follower.pathsOf(file, shell).find(isFile) : undefined;
   const only = all(/^--only$/).flatMap((each) => each.split(","));
+  const fromFlags = { name: all(/^(?:-n|--name)$/)[0], node_args: all(/^--node-args$/)[0] };
   const apps =
     config === undefined
-      ? [
-          {
-            script: file,
-            args: passed,
-            name: all(/^(?:-n|--name)$/)[0],
-            node_args: all(/^--node-args$/)[0],
-          },
-        ]
+      ? [{ script: file, args: passed, ...fromFlags }]
       : readPm2(config).filter(({ name }) => only.length === 0 || only.includes(textOf(name)));
   for (const app of apps.map(fieldsOf)) {
     const own = {
@@ -74,11 +68,8 @@ export function pm2(follower: Follower, rest: readonly string[], shell: Shell): 
     const words = (value: unknown): string[] =>
       Array.isArray(value) ? value.map(String) : (wordsOf(textOf(value)) ?? []);
     if (typeof app["cwd"] === "string") follower.cd(app["cwd"], own);
-    for (const [name, value] of Object.entries({
-      ...fieldsOf(app["env"]),
-      ...fieldsOf(app[`env_${all(/^--env$/)[0]}`]),
-    }))
-      setVariable(own, name, String(value));
+    const env = { ...fieldsOf(app["env"]), ...fieldsOf(app[`env_${all(/^--env$/)[0]}`]) };
+    for (const [name, value] of Object.entries(env)) setVariable(own, name, String(value));
     const [script = "", ...args] = [...words(app["script"]), ...words(app["args"])];
     const { length } = follower.found.launches;
     follower.inBackground(() =>

@@ -42,14 +42,11 @@ function prismaOf(folder: string): Prisma | undefined {
     const version = textOf(readJson(join(client, "package.json"))["version"]);
     const output = field("output");
     const manifest = resolveInProject("@prisma/client/package.json", join(owner, "index.js"));
+    const datasource = /\bdatasource\s[^}]*/.exec(texts.join("\n"))?.[0] ?? "";
     return {
       owner,
       file,
-      provider:
-        field("provider", /\bdatasource\s[^}]*/.exec(texts.join("\n"))?.[0] ?? "")?.replace(
-          /^postgres$/,
-          "postgresql",
-        ) ?? "",
+      provider: field("provider", datasource)?.replace(/^postgres$/, "postgresql") ?? "",
       version,
       // Look for the generated schema file, because a stub client exists even before `prisma generate` has run.
       isGenerated:
@@ -115,12 +112,9 @@ export function* notesOnSchemas({ root, apps: [{ folder }], backends }: Draft): 
     ) ?? {};
   if (name === undefined) return;
   if (prisma !== undefined) {
-    const [to, path] = [
-      prisma.engine === "client" && Number.parseInt(prisma.version) >= 7
-        ? "--to-schema"
-        : "--to-schema-datamodel",
-      relative(prisma.owner, prisma.file),
-    ];
+    const isFromVersion7 = prisma.engine === "client" && Number.parseInt(prisma.version) >= 7;
+    const to = isFromVersion7 ? "--to-schema" : "--to-schema-datamodel";
+    const path = relative(prisma.owner, prisma.file);
     yield `${name} has no SQL for its tables. Write it with: ${commandIn(root, prisma.owner, `npx prisma migrate diff --from-empty ${to} ${path} --script > ${join(dirname(path), "schema.sql")}`)}`;
   } else if (findNamed(folder, /^drizzle\.config\./).length > 0)
     yield `${name} has no SQL for its tables. Write it with: ${commandIn(root, folder, "npx drizzle-kit generate")}`;

@@ -263,12 +263,8 @@ function noteSharing({ root, apps, notes }: Draft, starts: readonly Start[]): vo
 function addService(draft: Draft, service: ComposeService, isNeeded: boolean): void {
   const { name, image, aliases, ports, environment, mounts, replicas } = service;
   const kind = kindOf(service);
-  const backend = addBackend(
-    draft,
-    kind ?? "http",
-    name,
-    ports.map(({ published }) => published),
-  );
+  const published = ports.map((each) => each.published);
+  const backend = addBackend(draft, kind ?? "http", name, published);
   const { settings } = backend;
   backend.aliases.push(...aliases);
   const port = ports[0]?.target;

@@ -73,12 +73,9 @@ export function dotenv(follower: Follower, rest: readonly string[], shell: Shell
   const cascade = all(/^-c$/)
     .flatMap((mode) => [`.env.${mode}.local`, ".env.local", `.env.${mode}`])
     .filter((each) => follower.exists(each, shell));
+  const named = all(name === "dotenv" ? /^-e$/ : /^(?:-f|--file|--env-file)$/);
   // Reverse the order, because the first env file wins in these tools but the last one wins in a machine file.
-  for (const file of [
-    ...cascade,
-    ...all(name === "dotenv" ? /^-e$/ : /^(?:-f|--file|--env-file)$/),
-  ].toReversed())
-    follower.envFile(file, shell);
+  for (const file of [...cascade, ...named].toReversed()) follower.envFile(file, shell);
   if (name === "env-cmd" && all(/^(?:-e|--environments)$/).length > 0)
     follower.leaveOut(["the variables of .env-cmdrc"]);
   follower.run([...all(name === "dotenvx" ? /^(?:-e|--env)$/ : /^-v$/), ...operands], shell);

@@ -149,12 +149,8 @@ export function runScript(
   commands: Commands,
   extra: readonly string[] = [],
 ): void {
-  const script = parse(
-    [
-      text.replaceAll("\r\n", "\n").trimEnd(),
-      ...extra.map((word) => `'${word.replaceAll("'", "'\\''")}'`),
-    ].join(" "),
-  );
+  const quoted = extra.map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+  const script = parse([text.replaceAll("\r\n", "\n").trimEnd(), ...quoted].join(" "));
   const functions = new Map<string, Compound>();
   const inherited = new Set(Object.keys(start.variables));
   let [isOver, exportsAll, calls] = [false, false, 0];

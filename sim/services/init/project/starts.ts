@@ -142,13 +142,9 @@ function startsIn(
   const { root, notes } = search;
   const own = startedIn(container, (folder) => placeIn(search, container, folder));
   const [first] = container.folders;
-  if (
-    first === undefined ||
-    (own?.launches.length === 0 &&
-      container.service !== undefined &&
-      /^(?:nginx|caddy|httpd|python|golang)/.test(shortName(container.image.base)))
-  )
-    return [];
+  const isOtherRuntime = /^(?:nginx|caddy|httpd|python|golang)/.test(shortName(container.image.base));
+  const runsNoNode = own?.launches.length === 0 && container.service !== undefined && isOtherRuntime;
+  if (first === undefined || runsNoNode) return [];
   const folder = packageOf(first) ?? first;
   const place = placeIn(search, container, folder);
   const { scripts } = readManifest(folder);
