@@ -135,14 +135,16 @@ const SEARCH_SHARE_MIN = 0.25;
 function searchBudgetMs(
   { process }: CliContext,
   budgetMs: number | undefined,
-  { budget, hasServices }: CampaignParts,
+  { budget, hasServices, begun }: CampaignParts,
 ): number | undefined {
   if (budgetMs === undefined) return undefined;
   const spentMs = budgetMs - budget.leftMs();
   const leftMs = Math.max(budgetMs - spentMs, hasServices ? 1 : SEARCH_SHARE_MIN * budgetMs);
   if (spentMs > Math.max(LONG_MS, budgetMs / 2)) {
     printLines(process.stderr, [
-      `--time-budget: preparing took ${span(spentMs)}, so the search gets only ${span(leftMs)}`,
+      begun === undefined
+        ? `--time-budget: preparing took ${span(spentMs)}, so the search gets only ${span(leftMs)}`
+        : `--time-budget: the likeliest races have been tried, and the rest of the search gets ${span(leftMs)}`,
     ]);
   }
   return leftMs;

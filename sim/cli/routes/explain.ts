@@ -1,5 +1,5 @@
 import { parseRuns } from "../parse/parse-budget.ts";
-import { EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text } from "../route.ts";
+import { type FlagsOf, oneArgument, parsed, type Route, text } from "../route.ts";
 import { full, json, RUN_USAGE, whichFailure, whichRun } from "./parameters.ts";
 
 export const explain = {
@@ -13,6 +13,9 @@ export const explain = {
                        after a given moment are redrawn
   what it needs        the parts of the plan without which it passes
 
+For a race or a partial failure of a service, the default output has only the
+first part: the calls that led to it, as replay shows them.
+
 --html also writes an HTML report, with numbered steps in the diagram and a
 curve of the probability of failure over time.
 
@@ -23,7 +26,11 @@ Run cache-sim shrink first: a small plan has a short explanation.`,
   cache-sim explain my.plan.json --html why.html
   cache-sim explain my.plan.json --json
 
-${EXIT_CODES}`,
+EXIT CODES
+  0    the failure was explained, whether it is expected or not
+  1    the run could not finish or was not deterministic
+  2    bad usage, a bad plan or a plan that passes; or a file was not written
+  130  interrupted by Ctrl-C (143 for SIGTERM)`,
   flags: {
     ...whichRun,
     invariant: whichFailure,

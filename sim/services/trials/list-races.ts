@@ -43,8 +43,8 @@ export async function listRaces(
   const { pairs, obligations } = await list.addRest();
 
   const why = endsEarly
-    ? "the search ended before all of its pairs were listed"
-    : "not all of its pairs were listed within --time-budget";
+    ? "the search ended before all competing requests were found"
+    : "time ran out before all competing requests were found";
   const unfinished = survey.operations.filter(({ request }) => survey.unfinished.has(request.f));
   // Whether a competing request may be missing, because listing was cut short for a route that writes to this table.
   const mayLackRival = ({ f, table }: Obligation): boolean =>

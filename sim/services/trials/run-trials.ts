@@ -117,7 +117,7 @@ export async function runTrials(
       report({ ...finding, invariant, summary: warning, cause: cause ?? warning });
       continue;
     }
-    const advice = `To make this finding fail the run, add to the machine file: checks: { "${finding.invariant}": "fail" }.`;
+    const advice = `To make this finding fail the run, add to your .sim.ts file: checks: { "${finding.invariant}": "fail" }.`;
     for (const each of [finding, ...(others?.() ?? []).map((other) => without(other, "evidence"))]) {
       const notes = plan.invariants.includes(each.invariant) ? each.notes : [...each.notes, advice];
       report({ ...each, notes, route: name, ...(pair.suspect && { suspect: pair.suspect }) });

@@ -126,7 +126,7 @@ test("if time runs out while listing requests to race, those found so far are ke
   expect(cut.sentCount).toBeLessThan(whole.sentCount);
   expect(cut.isCut).toBe(true);
   expect(cut.pairs.slice(0, 3)).toEqual(whole.pairs.slice(0, 3));
-  const unfinished = { request: "POST /c", why: "not all of its pairs were listed within --time-budget" };
+  const unfinished = { request: "POST /c", why: "time ran out before all competing requests were found" };
   expect(cut.skipped).toContainEqual(unfinished);
   expect(cut.obligations).toContainEqual(expect.objectContaining(unfinished));
   expect(defined(whole.obligations).map(({ why }) => why)).toEqual([undefined, undefined, undefined]);

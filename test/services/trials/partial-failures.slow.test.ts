@@ -58,7 +58,7 @@ test.runIf(isFull)(
     expect(warnings).toEqual(WARNINGS);
     expect(farFromRepairs(join(reports, "report.json"), cwd, /FIXED|function signUp/)).toEqual([]);
     expect(stdout).toMatch(
-      /Still there 360 s later: a new row of users with name "\w+"\.\n {2}Missing: a new row of profiles\./,
+      /Left behind 360 s later, before the retry: a new row of users with name "\w+"\.\n {2}Missing before the retry: a new row of profiles\./,
     );
     expect(stdout).toMatch(
       /^request +error +reset +slow +kill +SIGTERM +retry +redelivery +read +start +away +cold$/m,

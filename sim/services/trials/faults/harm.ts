@@ -25,6 +25,8 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
     const rest = list.length > ROWS_MAX ? `; and ${list.length - ROWS_MAX} more` : "";
     return list.length === 0 ? [] : [`${title}: ${texts.join("; ")}${rest}.`];
   }
+  // The listed calls include the retry, so say if the state is the one from before it.
+  const when = attempt.retry !== null && stage === attempt.first ? " before the retry" : "";
   function readText({ read, field, ...values }: ReadDifference): string {
     const {
       got,
@@ -32,8 +34,8 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
     } = withoutSharedItems({ got: values.got, expected: [values.expected] });
     const value = (text: string): string => shortened(asSent(text, aliases), LENGTH_MAX.value);
     return field === "(status)"
-      ? `${labelOf(read.request.f)} gets ${got}; without the fault, ${expected}.`
-      : `${labelOf(read.request.f)} shows ${field.replace(/^\[\]\.(.*)/, "the $1 of its items") || "the body"} as ${value(got)}; ${attempt.fault === null ? "expected" : kind === "early-job" ? "with a slow commit, it is" : "without the fault, it is"} ${value(expected)}.`;
+      ? `${labelOf(read.request.f)} gets ${got}${when}; without the fault, ${expected}.`
+      : `${labelOf(read.request.f)} shows ${field.replace(/^\[\]\.(.*)/, "the $1 of its items") || "the body"} as ${value(got)}${when}; ${attempt.fault === null ? "expected" : kind === "early-job" ? "with a slow commit, it is" : "without the fault, it is"} ${value(expected)}.`;
   }
   const isVisible =
     unlikeAll !== null && kind !== "stuck" && (kind !== "half-done" || stage.diff.unlikeNone !== null);
@@ -47,7 +49,10 @@ export function damageOf({ attempt, verdict: { kind, stage } }: Suspect, { label
         ...listed("Stored if the background work is slow", rows),
         ...listed("Stored if the commit is slow", missing),
       ];
-    return [...listed(`Still there ${seconds} s later`, rows), ...listed("Missing", missing)];
+    return [
+      ...listed(`Left behind ${seconds} s later${when && `,${when}`}`, rows),
+      ...listed(`Missing${when}`, missing),
+    ];
   }
   const state = rowTexts();
   if (attempt.outlastsDay === true)
@@ -77,9 +82,11 @@ function rowText({ table, key, before, after, isOutside }: Left, counterpart: Le
     (before === null
       ? !/^(?:"?new\b|a time|null)/.test(value) && name !== "path"
       : before.get(name) !== value);
+  const was = (name: string): string =>
+    earlier === null && /^-?[\d.]+$/.test(before?.get(name) ?? "") ? ` (was ${before?.get(name)})` : "";
   const fields = [...after]
     .filter(isTelling)
-    .map(([name, value]) => fieldText(name.replace(/^body\./, ""), value));
+    .map(([name, value]) => fieldText(name.replace(/^body\./, ""), value) + was(name));
   if (earlier !== null && !isOutside)
     return `a row of ${table}${fields.length === 0 ? "" : ` that now has ${fields.join(", ")}`} ${earlier}`;
   const stored = before === null ? `a new row of ${table}` : `row ${key} of ${table}`;
