@@ -99,6 +99,8 @@ export function createBuiltIns(instance: ProgramInstance, parts: BuiltInParts): 
       const Class = () => parts.modules().global["WebSocket"] as typeof WebSocket;
       const value = new Proxy(function WebSocket() {}, {
         get: (_, name): unknown => Reflect.get(Class(), name),
+        has: (_, name) => name in Class(),
+        apply: (_, self, args): unknown => Reflect.apply(Class(), self, args),
         construct: (_, args, Target) => Reflect.construct(Class(), args, Target) as object,
       });
       return Object.defineProperty(own, "WebSocket", { value, writable: true });

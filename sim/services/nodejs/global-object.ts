@@ -25,15 +25,14 @@ const OF_LANGUAGE: ReadonlySet<string> = new Set(
 /** Returns the property descriptors of the globals that JavaScript and Node define. */
 function readTemplate(): Properties {
   const texts = Object.entries(nodeSources()).flatMap(([name, text]) => (NAMING.test(name) ? [text] : []));
-  const words = new Set(texts.join("\n").match(/(?<=['.])[A-Za-z]\w*\b/g));
+  // Since Node 22, native code defines `DOMException`, so these sources do not name it.
+  const words = new Set(texts.join("\n").match(/(?<=['.])[A-Za-z]\w*\b/g)).add("DOMException");
   const names = Object.getOwnPropertyNames(real).filter((name) => OF_LANGUAGE.has(name) || words.has(name));
   const found = [...names, Symbol.toStringTag].map((name) => {
     const property = Object.getOwnPropertyDescriptor(real, name);
     // Replace Node's setters, which would write to the real global object.
-    return [
-      name,
-      { ...property, ...(property?.get && lazily(name, property.get.bind(real))), configurable: true },
-    ];
+    const accessor = property?.get && lazily(name, property.get.bind(real));
+    return [name, { ...property, ...accessor, configurable: true }];
   });
   return Object.fromEntries(found) as Properties;
 }

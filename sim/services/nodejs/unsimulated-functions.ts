@@ -24,6 +24,15 @@ const REASONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
 export function refusedFunctions(name: string, module: object): Record<string, object> {
   const present = Object.entries(REASONS[name] ?? {}).filter(([member]) => member in module);
   return Object.fromEntries(
-    present.map(([member, why]) => [member, refusal(`${name}.${member}`, undefined, why)]),
+    present.map(([member, why]) => [member, stubOf(`${name}.${member}`, Reflect.get(module, member), why)]),
   );
+}
+
+/** Creates a stub with the properties of the original. Static methods, such as `ZipFile.open`, are refused too. */
+function stubOf(what: string, original: unknown, hint: string): object {
+  const properties = Object.getOwnPropertyDescriptors(original);
+  for (const [key, property] of Object.entries(properties))
+    if (typeof property.value === "function") property.value = stubOf(`${what}.${key}`, property.value, hint);
+  function stub(): void {}
+  return refusal(what, Object.defineProperties(stub, properties), hint);
 }

@@ -83,7 +83,7 @@ function gapsOf(name: string, original: Members, own: Members): string[] {
     const label = `${name}.${String(key)}`;
     if (own[key] === undefined) return MISSING.has(label) ? [] : `${label} is missing`;
     if (own[key] === original[key]) return passed.test(String(key)) ? [] : `${label} is the real one`;
-    if ((own[key] as () => void).name === "refused" || !/^[A-Z]/.test(String(key))) return [];
+    if (!/^[A-Z]/.test(String(key))) return [];
     const [theirs = null, ours = {}] = [original, own].map(
       (each) => (each[key] as { prototype?: object }).prototype,
     );
@@ -207,5 +207,32 @@ test("a hard link is a second name of a file, as in Node.js", async () => {
   expect(printed).toContain("12 [ 'b', 'main.cjs' ]");
   expect(printed).toBe(
     spawnSync(process.execPath, [join(folder, "main.cjs")], { encoding: "utf8", env: {} }).stdout,
+  );
+});
+
+test.runIf("finalization" in process)(
+  "process.finalization calls the callbacks that are still registered when the program ends",
+  async () => {
+    const main = `const { register, registerBeforeExit, unregister } = process.finalization;
+    const print = ({ name }, event) => console.log(name, event);
+    const objects = (globalThis.objects = ["a", "b", "c"].map((name) => ({ name })));
+    register(objects[0], print);
+    process.on("exit", () => console.log("listener"));
+    for (const each of objects.slice(1)) register(each, print), registerBeforeExit(each, print);
+    unregister(objects[1]);
+    try { register(1, print); } catch ({ name }) { console.log(name); }`;
+    const folder = writeProject({ "main.cjs": main });
+    const expected = "TypeError\nc beforeExit\na exit\nc exit\nlistener\n";
+    expect(await printedIn(folder)).toBe(expected);
+    expect(
+      spawnSync(process.execPath, [join(folder, "main.cjs")], { encoding: "utf8", env: {} }).stdout,
+    ).toBe(expected);
+  },
+);
+
+test.runIf("ZipFile" in real("zlib"))("a static method of a refused class ends the program", async () => {
+  const main = `try { require("zlib").ZipFile.openSync(__filename); } catch {}`;
+  expect(await printedIn(writeProject({ "main.cjs": main }))).toContain(
+    "zlib.ZipFile.openSync cannot be simulated",
   );
 });

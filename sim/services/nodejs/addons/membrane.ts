@@ -2,6 +2,7 @@
  * Copies an addon's exports for one program. Every copied function, class and method calls the addon through an interceptor
  * (`Gate`).
  */
+import { likeOriginal } from "../like-original.ts";
 import type { Native } from "./native-call.ts";
 
 export type Gate = (name: string, call: Native, args: readonly unknown[]) => unknown;
@@ -39,7 +40,9 @@ export function copyExports(exports: unknown, gate: Gate): unknown {
     fill(own, native);
     const prototype: unknown = native.prototype;
     if (isObject(prototype)) own.prototype = fill(Object.create(prototype) as object, prototype);
-    return own;
+    // A native function without a prototype rejects `new`, so its copy must too.
+    else copies.set(native, likeOriginal(own, native));
+    return copies.get(native) as object;
   }
 
   /** If the addon returns an instance of one of its classes, gives it the prototype of the copied class. */

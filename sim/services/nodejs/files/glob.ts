@@ -42,15 +42,8 @@ const validator =
     if (!fits(value)) throw wrongType(name, type);
   };
 
-const KINDS = [
-  "File",
-  "Directory",
-  "SymbolicLink",
-  "FIFO",
-  "Socket",
-  "BlockDevice",
-  "CharacterDevice",
-] as const;
+/** The methods that tell the kind of an entry, such as `isFile`. `Stats` has the same ones. */
+const KINDS = Object.getOwnPropertyNames(fs.Dirent.prototype).filter((name) => name.startsWith("is"));
 
 const INTERNALS: Readonly<Record<string, object>> = {
   path,
@@ -71,17 +64,13 @@ const INTERNALS: Readonly<Record<string, object>> = {
     ),
     validateInteger(value: number, name: string, min = -Infinity) {
       validator("number")(value, name);
-      if (!Number.isInteger(value) || value < min)
-        throw codedError(
-          "ERR_OUT_OF_RANGE",
-          `The value of "${name}" is out of range. Received ${value}`,
-          RangeError,
-        );
+      const message = `The value of "${name}" is out of range. Received ${value}`;
+      if (!Number.isInteger(value) || value < min) throw codedError("ERR_OUT_OF_RANGE", message, RangeError);
     },
   },
   "internal/fs/utils": {
     DirentFromStats: function (name: string, stats: fs.Stats, parentPath: string): object {
-      const kinds = KINDS.map((kind) => [`is${kind}`, () => stats[`is${kind}`]()] as const);
+      const kinds = KINDS.map((kind) => [kind, () => stats[kind as "isFile"]()] as const);
       const own = { name, parentPath, path: parentPath, ...Object.fromEntries(kinds) };
       return Object.setPrototypeOf(own, fs.Dirent.prototype) as object;
     },

@@ -30,18 +30,9 @@ export function isBetterSqlite(exports: unknown): exports is BetterSqlite {
 }
 
 /** The arguments of better-sqlite3's native constructor. The last two are new in version 13. */
-const argumentsFor = (path: string) => [
-  path,
-  path,
-  path === IN_MEMORY,
-  false,
-  false,
-  0,
-  null,
-  null,
-  null,
-  null,
-];
+function argumentsFor(path: string): unknown[] {
+  return [path, path, path === IN_MEMORY, false, false, 0, null, null, null, null];
+}
 const FD_ARGUMENT = 8;
 
 export function createBetterSqlite(instance: ProgramInstance, addon: BetterSqlite): unknown {

@@ -1,4 +1,7 @@
 /** `WeakRef` and `FinalizationRegistry` that never collect anything, because garbage collection is nondeterministic. */
+import { EventEmitter } from "node:events";
+import { memoized } from "../../../engine/kernel/collections.ts";
+import { likeOriginals } from "../like-original.ts";
 
 export class SimulatedWeakRef<T extends object> {
   private readonly target: T;
@@ -24,4 +27,21 @@ export class SimulatedFinalizationRegistry {
   unregister(): boolean {
     return false;
   }
+}
+
+/** Creates `process.finalization`. Nothing is collected, so every callback runs unless it is unregistered. */
+export function createFinalization(owner: EventEmitter): object {
+  const waiting = new EventEmitter().setMaxListeners(0);
+  const removers = new WeakMap<object, (() => void)[]>();
+  const registerFor = (event: string) => (target: object, callback: (...args: unknown[]) => void) => {
+    const listener = (): void => callback(target, event);
+    const remove = (): void => void waiting.off(event, listener);
+    memoized(removers, target, () => []).push(remove);
+    if (waiting.listenerCount(event) === 0) owner.once(event, () => waiting.emit(event));
+    waiting.once(event, listener);
+    return remove;
+  };
+  const unregister = (target: object): void => removers.get(target)?.forEach((remove) => remove());
+  const own = { register: registerFor("exit"), registerBeforeExit: registerFor("beforeExit"), unregister };
+  return likeOriginals(own, Reflect.get(process, "finalization") as object);
 }
