@@ -16,9 +16,9 @@ const { nodeBinary } = (await import(resolve(".ci/node-binary.js"))) as {
 // Neither binding runs on Node.js 20.
 const node = nodeBinary("24");
 
-function simulate(name: string, runs: readonly object[]): Result[] {
+function simulate(name: string, runs: readonly object[], binary = node): Result[] {
   const args = ["--expose-gc", "--no-warnings", pathOf("simulate"), pathOf(name), JSON.stringify(runs)];
-  const results = JSON.parse(execFileSync(node, args, { encoding: "utf8" })) as Result[];
+  const results = JSON.parse(execFileSync(binary, args, { encoding: "utf8" })) as Result[];
   expect(results.flatMap(({ errors }) => errors)).toEqual([]);
   return results;
 }
@@ -32,11 +32,12 @@ describe.each(sampled(["node:sqlite", "better-sqlite3"], 2))("%s", (BINDING) => 
     ).map(({ stdout }) => stdout.split("\n")[1]);
   const WAL = "pragma journal_mode = wal; pragma synchronous =";
 
-  test("SQLite locks, errors and files behave as in real Node.js", () => {
+  test.each(["24", "26"])("SQLite locks, errors and files behave as in real Node.js %s", (major) => {
     const env = { BINDING };
-    const real = execFileSync(node, ["--no-warnings", pathOf("behaviour")], { env, encoding: "utf8" });
+    const binary = nodeBinary(major);
+    const real = execFileSync(binary, ["--no-warnings", pathOf("behaviour")], { env, encoding: "utf8" });
     expect(real).toContain("database is locked");
-    expect(simulate("behaviour", [{ env }])[0]?.stdout).toBe(real);
+    expect(simulate("behaviour", [{ env }], binary)[0]?.stdout).toBe(real);
   });
 
   test("a crash during a SQLite transaction keeps all commits and no uncommitted rows", () => {

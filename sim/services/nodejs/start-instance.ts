@@ -19,7 +19,6 @@ import { ownPlace } from "./program/places.ts";
 import type { Program } from "./program/program.ts";
 import { useDateClass } from "./time/date.ts";
 import { createWatch } from "./time/watch.ts";
-import { createFinalization } from "./web/collected.ts";
 import { withoutPortablePaths } from "./host/paths.ts";
 
 const UMASK = 0o022;
@@ -141,7 +140,6 @@ export function startInstance(
     if (!isOver) options.output(stream, withoutPortablePaths(text));
   });
   const process: ProgramProcess = createProcess(instance, { file: program.file, args, output, end });
-  if ("finalization" in globalThis.process) Reflect.set(process, "finalization", createFinalization(process));
   const modules = createGlobals(instance, process, output);
   if (program.files !== undefined && child === undefined) placeGivenFiles(instance, program.files);
   const ownDate = modules.global["Date"];

@@ -22,6 +22,7 @@ import { createKill } from "./kill.ts";
 import type { ProgramOutput } from "./output.ts";
 import { usage } from "../../../engine/nodejs/usage.ts";
 import { createReport } from "./report.ts";
+import { createFinalization } from "../web/collected.ts";
 import { createEmitWarning, createWarningWriter } from "./warnings.ts";
 import { MACHINE } from "../host/binaries.ts";
 import { simulatedPath } from "../host/paths.ts";
@@ -77,6 +78,7 @@ export function createProcess(instance: ProgramInstance, options: ProcessOptions
     stdout: output.stdout,
     stderr: output.stderr,
     report: createReport(),
+    ...("finalization" in process && { finalization: createFinalization(own) }),
     ...identity,
     // As in Node, `nextTick` does nothing once the program is exiting.
     nextTick(work: () => void, ...given: readonly unknown[]) {

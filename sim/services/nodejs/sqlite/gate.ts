@@ -178,6 +178,9 @@ export function createSqliteGate(
       if (result instanceof Database) noteOpened(result, args[0]);
       else if (name === "iterate") iterators.add(result as Iterator<unknown>);
       return result;
+    } catch (error) {
+      // In Node 26, SQLite's own error would replace the one that the program's callback threw.
+      throw thrown.length > 0 && !instance.isOver ? thrown[0] : error;
     } finally {
       thrown.length = 0;
       depth--;

@@ -35,11 +35,9 @@ export function createFinalization(owner: EventEmitter): object {
   const removers = new WeakMap<object, (() => void)[]>();
   const registerFor = (event: string) => (target: object, callback: (...args: unknown[]) => void) => {
     const listener = (): void => callback(target, event);
-    const remove = (): void => void waiting.off(event, listener);
-    memoized(removers, target, () => []).push(remove);
+    memoized(removers, target, () => []).push(() => void waiting.off(event, listener));
     if (waiting.listenerCount(event) === 0) owner.once(event, () => waiting.emit(event));
     waiting.once(event, listener);
-    return remove;
   };
   const unregister = (target: object): void => removers.get(target)?.forEach((remove) => remove());
   const own = { register: registerFor("exit"), registerBeforeExit: registerFor("beforeExit"), unregister };
