@@ -70,7 +70,8 @@ test.runIf(isFull)(
     restore();
     edit("server.mjs", 'add("views")', 'write("views", (await read("views")) + 1)');
     edit("server.mjs", "await add(table)", "await write(table, (await read(table)) + 1)");
-    expect(await search()).toMatchObject({ code: 1, unchanged: 1, failed: ["likes", "shares", "views"] });
+    // Only claims and votes are skipped: they run no edited function, and they passed the previous search.
+    expect(await search()).toMatchObject({ code: 1, unchanged: 2, failed: ["likes", "shares", "views"] });
   },
 );
 
