@@ -21,7 +21,7 @@ describe("a campaign", () => {
     expect(lines.at(-1)).toMatch(/^ {2}npx cache-sim replay /);
     expect(stdout).not.toMatch(/Coverage|Recovery|nothing was broken/);
     expect(header).toMatch(/scenario +policy +seeds +operations +verdict +violations/);
-    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +of checks not promised by the policy/);
+    expect(naive).toMatch(/^partition-heal +naive +4 +500 +expected +only those that the policy allows/);
     const clean = rest.flatMap((line) => /^partition-heal +(\S+) .* clean$/.exec(line)?.[1] ?? []);
     expect(clean).toEqual(["abd", "paxos", "multi-paxos"]);
     expect(stdout).toMatch(

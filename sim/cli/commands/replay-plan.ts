@@ -1,4 +1,5 @@
 import { basename, dirname, join } from "node:path";
+import { warningsOf } from "../../engine/contract/invariant.ts";
 import { useReportFolder } from "../../engine/files/report-folders.ts";
 import { renderViolation } from "../../campaign/report/run/certificate.ts";
 import { renderTwice } from "../../campaign/report/run/divergence.ts";
@@ -286,7 +287,8 @@ class ReplayOutput {
     if (page.isBrief !== true || flags.open) return;
     const failureCount = failures.filter(isUnexpected).length;
     const verdict = problem ?? replayVerdict(outcome, failureCount);
-    const lines = ["", (problem !== null || failureCount > 0 ? page.style.bad : page.style.good)(verdict)];
+    const passed = warningsOf(outcome.record).length > 0 ? page.style.notable : page.style.good;
+    const lines = ["", (problem !== null || failureCount > 0 ? page.style.bad : passed)(verdict)];
     const own = replayLine(source, flags);
     const { trials, regression: saved, otherChoices } = outcome.plan;
     const isSmall = trials !== undefined || basename(dirname(source)) === "regressions";

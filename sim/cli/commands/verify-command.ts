@@ -300,8 +300,11 @@ async function written(
     was === undefined ||
     (saved.trials === undefined ? was.invariant === invariant : isSameFailure(failure, was));
   const replay = keptPlanCommand({ file: shownBy });
+  const state = isSaved ? "Its saved run now fails as shown above" : "Its saved run did not show it again";
+  const original = `The original finding (${was?.invariant}) was: ${was?.story} ${state}. It counts as repaired only when no related run fails.`;
   return {
     ...kept,
+    notes: isSame ? kept.notes : [original, ...kept.notes],
     failure: {
       invariant,
       summary,

@@ -1,7 +1,7 @@
 import { performance } from "node:perf_hooks";
 import { without } from "../kernel/collections.ts";
 import { AbortedError } from "../kernel/kernel.ts";
-import type { Violation } from "../contract/invariant.ts";
+import { type Violation, warningsOf } from "../contract/invariant.ts";
 import type { RunOptions } from "../run/run-options.ts";
 import type { Plan, SavedFailure } from "../contract/plan.ts";
 import {
@@ -86,8 +86,8 @@ export interface Shrunk {
 /** The result of shrinking. Plain data. */
 export type Shrinking =
   | Shrunk
-  /** The plan violates nothing, or only invariants that `isMeant` excludes. */
-  | { readonly kind: "passes"; readonly broken: readonly string[] }
+  /** The plan violates nothing, or only invariants that `isMeant` excludes. `warned` names the checks that gave a warning, if any. */
+  | { readonly kind: "passes"; readonly broken: readonly string[]; readonly warned?: readonly string[] }
   /** Two runs of the plan differ, so it cannot be shrunk reliably. */
   | { readonly kind: "nondeterministic"; readonly mismatch: Mismatch }
   /** The search was stopped before the plan had run. */
@@ -122,13 +122,15 @@ export async function shrink(
   const original = withTrafficListed(plan, systemOf(registry, plan).workload);
   const saved = savedFailureOf(plan);
   const given = without(original, "regression", "failure");
-  const first = await runChecked(given, options);
+  const first = await runChecked(given, options, { warns: true });
   if (first.kind !== "ran") return first;
   const { outcome, error, failures } = first.judged;
   const failure = failureToKeep(failures, saved, options);
   if (failure === undefined) {
     if (error) return { kind: "unfinished", error };
-    return { kind: "passes", broken: [...new Set(failures.map(({ violation }) => violation.invariant))] };
+    const broken = [...new Set(failures.map(({ violation }) => violation.invariant))];
+    const warned = outcome === null ? [] : warningsOf(outcome.record).map(({ invariant }) => invariant);
+    return { kind: "passes", broken, ...(warned.length > 0 && { warned }) };
   }
 
   const { kind, violation, fingerprint } = failure;

@@ -207,6 +207,9 @@ const shortNames = (title: string, names: readonly string[] = []): NameList => (
   text: shortList(names),
 });
 
+/** JSON reports keep the name "lost writes", which a reader could mistake for the lost updates that the search for races finds. */
+const kindText = (kind: string): string => kind.replace("lost writes", "created records that vanish");
+
 const HEADLINE_PARTS: readonly Part<Searched>[] = [
   ({ searchedWriteCount, notSearched = [] }, isBrief) =>
     searchedWriteCount === undefined
@@ -219,7 +222,7 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
   ({ races }) =>
     races === undefined
       ? null
-      : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} interleavings`,
+      : `Races: tried ${count(races.pairs)} of ${count(races.pairsInAll)} pairs of requests, in ${count(races.orders)} of ${count(races.ordersInAll)} interleavings${unracedIn(races).length === 0 ? "" : " (incomplete, see below)"}`,
   ({ races: { obligations } = {} }, isBrief) => {
     if (obligations === undefined || isBrief) return null;
     const raced = obligations.filter(
@@ -231,7 +234,7 @@ const TRIAL_PARTS: readonly Part<Searched>[] = [
     title: isBrief ? "Not fully searched for races: " : "Not raced: ",
     names: [...new Set(unracedIn(races).map(({ request }) => request))],
     text: unracedIn(races)
-      .map(({ request, table, why }) => `${request} on ${table}: ${why}`)
+      .map(({ request, table, why }) => `${request} on ${table}${isBrief ? ` (${why})` : `: ${why}`}`)
       .join("; "),
   }),
   ({ races: { skipped = [] } = {} }, isBrief) => ({
@@ -271,14 +274,16 @@ const PARTS: readonly Part<ListedTested & ReturnType<typeof neverWorkedIn>>[] = 
     ),
   ({ lookedFor, invariants }) => {
     const names = [
-      ...lookedFor,
+      ...lookedFor.map(kindText),
       ...(invariants.length === 0 ? [] : [`violations of ${shortList(invariants)}`]),
     ];
     return { title: "Looked for: ", names: names.length === 0 ? ["nothing"] : names };
   },
   ({ notLookedFor, invariants, scaleOut }, isBrief) => ({
     title: `Not looked for${invariants.length === 0 ? "" : ", unless your invariants do"}: `,
-    names: notLookedFor.filter((kind) => !isBrief || scaleOut !== undefined || kind !== SCALE_OUT_BUGS),
+    names: notLookedFor
+      .filter((kind) => !isBrief || scaleOut !== undefined || kind !== SCALE_OUT_BUGS)
+      .map(kindText),
   }),
   ({ notLookedFor, scaleOut }, isBrief) => ({
     title: "Not looked for: ",

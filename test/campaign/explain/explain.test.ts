@@ -81,7 +81,7 @@ describe("the explanation of a failing plan", () => {
   });
 
   test("describes in sentences which nodes an operation reached and which message was corrupted", () => {
-    expect(text).toContain("c2#6 on n2 gives up: indeterminate (deadline); by then it had reached n1");
+    expect(text).toContain("c2#6 on n2 gives up: indeterminate (deadline), after reaching n1");
     expect(text).toContain("DAMAGED on the way from n1 to n2 (c2#7): bit 0 flipped");
   });
 

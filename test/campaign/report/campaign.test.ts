@@ -184,6 +184,25 @@ describe("the summary of a campaign", () => {
     );
   });
 
+  test("counts each distinct warning once, whether the campaign passes or fails", () => {
+    const warning = (text: string) => ({
+      name: "no-races",
+      shape: [text],
+      seedCount: 2,
+      seed: 1,
+      example: text,
+    });
+    const warned = (...texts: string[]) => ({
+      ...sound,
+      tally: { ...sound.tally, warnings: texts.map(warning) },
+    });
+    const rows = [warned("lost update", "duplicate"), { ...warned("lost update"), scenario: "calm" }];
+    const summary = (news: ReturnType<typeof unexpected>) =>
+      campaignSummary({ ...report, rows }, { news, known: [], keptPlans: [] }, page(80));
+    expect(summary([])).toMatch(/^OK: no unexpected violation, 2 warnings; 400 runs/);
+    expect(summary(unexpected(guilty))).toMatch(/^FAILED: 1 unexpected problem, 2 warnings; 400 runs/);
+  });
+
   test("says FAILED when a saved plan fails, even if all seeds pass", () => {
     const keptPlans = [{ from: "corpus", file: "corpus/a.plan.json", summary: "It broke." }] as const;
     expect(campaignSummary(report, { news: [], known: [], keptPlans }, page(80))).toMatch(

@@ -5,7 +5,11 @@ import { eventText } from "../../../sim/campaign/report/run/event-text.ts";
 import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import { renderPlan } from "../../../sim/campaign/report/run/plan-summary.ts";
 import { renderRealIntro, renderRealSummary } from "../../../sim/experiments/report/real-report.ts";
-import { renderFailedReplay, renderReplay } from "../../../sim/campaign/report/run/replay-report.ts";
+import {
+  renderFailedReplay,
+  renderReplay,
+  replayVerdict,
+} from "../../../sim/campaign/report/run/replay-report.ts";
 import { traceLines } from "../../../sim/campaign/report/run/trace-lines.ts";
 import type { Operation } from "../../../sim/engine/contract/history.ts";
 import type { Invariant, Violation } from "../../../sim/engine/contract/invariant.ts";
@@ -293,6 +297,15 @@ describe("a replay", () => {
     check: ({ history }) => [violation(history.slice(0, 2), { invariant: "none-ok" })],
   };
   const options = { system: toySystem, invariants: [mostOk] };
+
+  test("counts warnings in its verdict, and does not say that nothing was found", async () => {
+    const { outcome } = await replay(toyPlan(), options);
+    const record = { ...outcome.record, checkFindings: [violation([], { invariant: "no-races" })] };
+    expect(replayVerdict({ ...outcome, record, violations: [] }, 0)).toBe(
+      "Verdict: 1 warning, shown above. Warnings do not fail a run, and nothing else was found.",
+    );
+    expect(replayVerdict({ ...outcome, record }, 1)).toBe("FAILED: 1 unexpected violation, and 1 warning.");
+  });
 
   test("prints the same output twice, with hash, digest, statistics, counterexample and log", async () => {
     const text = async (): Promise<string> => {

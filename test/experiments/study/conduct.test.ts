@@ -155,7 +155,7 @@ describe("the guarantees given up by choosing one policy over another", () => {
     expect(answerOf(REPORT, conductsOf(REPORT))).toEqual({
       headline: "Provisional: plain is the cheapest that meets all bounds: 3 messages per operation.",
       reasons: [
-        "It can return stale values. It also gives up bounds.",
+        "It can return stale values. It also gives up the guarantees of these checks (see cache-sim list --full): bounds.",
         "It has not been confirmed on fresh seeds.",
       ],
       others: [

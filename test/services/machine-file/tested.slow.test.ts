@@ -130,9 +130,9 @@ test("a service with no successful write fails as untested, and each report form
     expect(text).toMatch(
       /Operations that worked: 2 of 2(; writes: 1 of 1|, including every write) \(swallowed, sound\)/,
     );
-    expect(text).toContain("Not looked for, unless your invariants do: lost writes");
+    expect(text).toContain("Not looked for, unless your invariants do: created records that vanish");
   }
-  expect(verdictOf(ran.stdout)).toMatch(/^FAILED: 5 unexpected problems;/);
+  expect(verdictOf(ran.stdout)).toMatch(/^FAILED: 5 unexpected problems[;,]/);
 });
 
 test.runIf(isFull)("a failing sign-up is reported if it is the service's only write", async () => {

@@ -36,9 +36,11 @@ test("the summary lists operations that never worked separately from those never
 test("after only a race search, the summary lists the kinds of bugs that were not looked for", () => {
   const lastLine = (scenario: string) => testedLines([{ ...rowOf([], []), scenario }]).at(-1);
   expect(lastLine("races")).toBe(
-    "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as lost writes)",
+    "Not looked for: races, partial failures, duplicate effects, scale-out bugs, 10 kinds of bugs that need scenarios with random faults (such as created records that vanish)",
   );
-  expect(lastLine("calm")).toMatch(/^Not looked for: lost writes, undone deletes, races, .*leaks/);
+  expect(lastLine("calm")).toMatch(
+    /^Not looked for: created records that vanish, undone deletes, races, .*leaks/,
+  );
 });
 
 test("the default summary says why scale-out bugs were not looked for", () => {

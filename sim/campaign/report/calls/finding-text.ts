@@ -42,9 +42,12 @@ export function meaningLines(name: string, page: Page): string[] {
   return page.isBrief !== true || summary === name ? [] : paragraph(`Check: ${summary}`, page);
 }
 
-/** Rewords the internal ids in a summary. The stored summary keeps them, because fingerprints depend on its text. */
+const HALF_DONE = "is left half done: it has changed $1, and $2 does not repair that";
+
+/** Rewords the internal ids and unclear phrases in a summary. The stored summary keeps them, because fingerprints depend on its text. */
 export function withoutIds(summary: string): string {
   return summary
+    .replace(/leaves only a part of its effect \((.*)\), which (.*) leaves behind/, HALF_DONE)
     .replace(/, life \d+,(.*; the first) is \S+, with (\S+) at/, ",$1 was logged as $2 at")
     .replace(/ (\w+)#\d+ on \S+ \(([\d.]+)[^)]*\) of (".*"), due/, " $3 by client $1, sent at $2 ms, due")
     .replaceAll(/(?<!the )\b(get|set|delete) [\w:-]+#\d+/g, "a $1")

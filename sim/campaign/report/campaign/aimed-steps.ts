@@ -24,9 +24,10 @@ function triedIn(rows: readonly CampaignRow[]): Map<string, Map<string, number>>
 export function renderAimedSteps(rows: readonly CampaignRow[], { width, isBrief }: Page): string[] {
   const steps = [...triedIn(rows)];
   if (steps.length === 0) return [];
-  const share = `${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length} kinds of`;
-  if (isBrief) return wrap(`Faults were timed to hit ${share} messages and calls (see --full).`, width);
-  const title = `Aimed faults hit ${share} steps (messages or calls that a program sends)`;
+  const share = `${steps.filter(([, effects]) => effects.size > 0).length} of ${steps.length}`;
+  const brief = `Faults hit ${share} different messages and calls that your programs send (--full lists them).`;
+  if (isBrief) return wrap(brief, width);
+  const title = `Aimed faults hit ${share} kinds of steps (messages or calls that a program sends)`;
   return [
     "",
     ...wrap(`${title} (runs by effect):`, width),

@@ -14,7 +14,7 @@ import { INDENT, paragraph, wrap } from "../text/wrap.ts";
 import { diagnosisOf } from "../../search/diagnosis.ts";
 import { SERVER_NONDETERMINISM } from "../../search/tally.ts";
 import { groupBy } from "../../../engine/kernel/collections.ts";
-import { cutParagraph, meaningLines, searchTitle, storyLines } from "../calls/finding-text.ts";
+import { cutParagraph, meaningLines, searchTitle, storyLines, withoutIds } from "../calls/finding-text.ts";
 
 const SHOWN_MAX = { full: 10, brief: 3, besideFailures: 2 };
 
@@ -65,7 +65,7 @@ function warningLines(warning: ListedWarning, page: Page, earlier: readonly List
     "",
     ...wrap(visible(heading), page.width).map(style.notable),
     ...(earlier.some((each) => each.name === name) ? [] : meaningLines(name, page)),
-    ...paragraph(summary, page),
+    ...paragraph(title === null ? summary : withoutIds(summary), page),
     ...(example === summary ? [] : paragraph(`For example: ${example}`, page)),
     ...(diagnosis === undefined ? [] : storyLines(name, { ...diagnosis, steps: [] }, page, "further", notes)),
     INDENT + style.command(replay),

@@ -105,6 +105,11 @@ export function campaignSummary(
   const groups = groupCompared({ news, known, vanished: [] });
   const [newCount, knownCount] = [groups.news.length, groups.known.length];
   const old = knownCount === 0 ? "" : `, ${count(knownCount)} of the baseline`;
+  const warnings = rows.flatMap(({ policy, tally }) =>
+    (tally.warnings ?? []).map(({ name, shape }) => JSON.stringify([policy, name, shape])),
+  );
+  const warningCount = new Set(warnings).size;
+  const others = old + (warningCount === 0 ? "" : `, ${counted(warningCount, "warning")}`);
   const failed = [
     ...(newCount > 0 ? [counted(newCount, "unexpected problem")] : []),
     ...(keptPlans.length > 0 ? [`${counted(keptPlans.length, "kept plan")} failed`] : []),
@@ -116,11 +121,12 @@ export function campaignSummary(
     ? "NOTHING RUN"
     : isOutOfTime(report)
       ? "NOTHING TESTED"
-      : `OK: no unexpected violation${old}${hiddenKindsText(rows, page.isBrief)}`;
+      : `OK: no unexpected violation${others}${hiddenKindsText(rows, page.isBrief)}`;
   const notPassed = undecidedText(newCount, decidingBudgetMs) ?? `FAILED: ${failed.join(", ")}`;
   const [before, after] = why === null ? ["", ""] : [`PARTIAL, ${why}; `, `. The search was PARTIAL: ${why}`];
-  const verdict = `${failed.length > 0 ? notPassed + old + after : before + passed};`;
-  const colour = failed.length > 0 ? style.bad : isEmpty || why !== null ? style.notable : style.good;
+  const verdict = `${failed.length > 0 ? notPassed + others + after : before + passed};`;
+  const colour =
+    failed.length > 0 ? style.bad : isEmpty || why !== null || warningCount > 0 ? style.notable : style.good;
   const lines =
     page.isBrief === true
       ? wrapPhrases([...wrap(verdict, page.width), figures], page.width)

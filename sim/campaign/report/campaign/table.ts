@@ -177,7 +177,7 @@ function findingLines(findings: readonly Finding[], width: number, { style, isBr
     ({ name, seedCount, isExpected }) =>
       `${visible(name)} ${isExpected ? "in" : "failed in"} ${counted(seedCount, "seed")}`,
   );
-  if (named.length === 0 && all.length > 0) items.push("of checks not promised by the policy");
+  if (named.length === 0 && all.length > 0) items.push("only those that the policy allows");
   if (isBrief === true && items.length > 1) items.splice(0, Infinity, `${items.length} checks failed`);
   return wrapList(items, width)
     .flatMap((line) => wrap(line, width))

@@ -6,7 +6,7 @@ import type { PlanOperation } from "../../../engine/contract/plan.ts";
 import type { Violation } from "../../../engine/contract/invariant.ts";
 import { MISMATCH } from "../../../engine/shrink/failure.ts";
 import { ownStoryOf } from "../../search/diagnosis.ts";
-import { meaningLines, searchTitle, storyLines } from "../calls/finding-text.ts";
+import { meaningLines, searchTitle, storyLines, withoutIds } from "../calls/finding-text.ts";
 import { titledLines } from "../text/columns.ts";
 import type { Page } from "../text/page.ts";
 import { exactSpan, intervals } from "../text/units.ts";
@@ -55,7 +55,7 @@ export function counterexampleLines(violation: Violation, page: Page): string[] 
     return staleReadStory(staleRead, valueText).flatMap((text) => paragraph(text, page));
   if (page.isBrief === true && violation.steps !== undefined)
     return [
-      ...paragraph(violation.summary, page),
+      ...paragraph(withoutIds(violation.summary), page),
       ...storyLines(violation.invariant, ownStoryOf(violation), page, "alone"),
     ];
   return [

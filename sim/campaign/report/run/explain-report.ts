@@ -70,7 +70,9 @@ export function renderReruns(
   const method = isBrief
     ? " (from reruns with other random delays and losses):"
     : ": the failure rate if all later random choices are redrawn";
-  const decided = style.strong(`When it was decided that the run fails${method}`);
+  const hasMoment = !isBrief || explanation.noReturn.jump !== null;
+  const question = hasMoment ? "When it was decided that the run fails" : "Whether timing matters";
+  const decided = style.strong(question + method);
   const needs = style.strong("What the run needs in order to fail:");
   const sections = [
     cuttable(furtherStepLines(explanation, printed, describe, page), 0, 3),

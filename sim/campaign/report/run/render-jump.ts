@@ -37,7 +37,7 @@ export function describeDecision(
   const shares = odds.map(shareOf);
   return Math.max(...shares) - Math.min(...shares) > 0.2
     ? "No single moment causes the failure: its probability changes gradually."
-    : "At no particular moment: the run fails about as often with any other random timing.";
+    : `Timing makes little difference: ${odds[0]?.failures} of ${odds[0]?.runs} reruns with other random timing fail too.`;
 }
 
 function atEvent(event: StoryStep | null, plan: Plan, describe: DescribeEvent): string {

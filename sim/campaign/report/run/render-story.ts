@@ -284,6 +284,5 @@ function bitsText(bits: unknown): string {
 
 function reachedText({ reached, machine }: StoryStep): string {
   if (reached === null || machine === null) return "";
-  const who = reached.length === 0 ? "no other machine" : listed(reached);
-  return `; by then it had reached ${who}`;
+  return reached.length === 0 ? ", without reaching another machine" : `, after reaching ${listed(reached)}`;
 }

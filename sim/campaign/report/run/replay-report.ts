@@ -89,9 +89,13 @@ export function renderReplay(
 }
 
 /** The verdict of a replay. @param failureCount the unexpected violations, including crossed bounds */
-export function replayVerdict({ violations }: Replay["outcome"], failureCount: number): string {
-  const more = violations.length > 1 ? " (see --full)" : "";
+export function replayVerdict({ violations, record }: Replay["outcome"], failureCount: number): string {
+  const warningCount = warningsOf(record).length;
+  const warned = counted(warningCount, "warning");
+  const more = (warningCount > 0 ? `, and ${warned}` : "") + (violations.length > 1 ? " (see --full)" : "");
   if (failureCount > 0) return `FAILED: ${counted(failureCount, "unexpected violation")}${more}.`;
+  if (violations.length === 0 && warningCount > 0)
+    return `Verdict: ${warned}, shown above. Warnings do not fail a run, and nothing else was found.`;
   if (violations.length === 0) return "Verdict: no violation was found in this run.";
   return `Verdict: ${counted(violations.length, "expected violation")}, of checks that the policy does not promise${more}.`;
 }

@@ -63,7 +63,7 @@ function sizeText(plan: Shrunk["plan"]): string {
   return `${counted(operations, "operation")}, ${counted(faults, "fault")} and ${counted(machines, "machine")}`;
 }
 
-const RACE = "not shrunk: this run already has only the failing requests and their setup";
+const RACE = "nothing to remove: the run has only the failing requests and their setup, so it is saved whole";
 const QUICK =
   "minimal: the failure needs every remaining operation and fault; --thorough also simplifies them";
 const MINIMAL =

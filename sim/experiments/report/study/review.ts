@@ -75,7 +75,10 @@ function candidateTable({ search, policies, measures, rows, conditions }: StudyR
   const ranked = search.candidates.toSorted(
     (a, b) => rank(a) - rank(b) || (a.cost ?? Infinity) - (b.cost ?? Infinity),
   );
-  const boundTitles = texts.map((text) => text.replace(/ in (\S+)$/, ' in "$1"'));
+  const isCalm = rows.some(({ parts, curves }) => parts.faults === "none" && !curves.faulty.some(Boolean));
+  const scope = (_: string, name: string): string =>
+    name === "none" && isCalm ? ", no faults" : ` in "${name}"`;
+  const boundTitles = texts.map((text) => text.replace(/ in (\S+)$/, scope));
   const costTitle = `cost: ${search.cost === "messages" ? "messages/op" : search.cost}`;
   const tolerances = new Set(policies.map((policy) => toleranceText(rows, policy)));
   const shared = [...tolerances].flatMap((text) =>
@@ -121,7 +124,7 @@ function boundCell(judged: JudgedBound | undefined): TableCell {
   if (verdict === "met" && /(?<!>)=\s*0(?![.\d])/.test(judged.bound))
     return { text: "none seen", means: "ok" };
   const worst = worstText(measure, [estimate]);
-  if (verdict === "missed" && worst === "failed") return { text: "too many errors", means: "bad" };
+  if (verdict === "missed" && worst === "failed") return { text: "missed: ops failed", means: "bad" };
   return { text: `${verdict}: ${worst}`, means: verdict === "met" ? "ok" : "bad" };
 }
 

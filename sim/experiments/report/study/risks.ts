@@ -54,7 +54,9 @@ export function riskText(losses: readonly Loss[]): string {
       return risks.length === 0
         ? `It gives up ${listed(unnamed)}${when}.`
         : `It can ${listed(risks)}${when}.` +
-            (unnamed.length === 0 ? "" : ` It also gives up ${listed(unnamed)}.`);
+            (unnamed.length === 0
+              ? ""
+              : ` It also gives up the guarantees of these checks (see cache-sim list --full): ${listed(unnamed)}.`);
     })
     .join(" ");
 }

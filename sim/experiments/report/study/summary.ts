@@ -35,7 +35,7 @@ export function limitsOf(report: StudyReport): string[] {
 
 /** Says which CPU costs the runs had, and how busy they kept the nodes. */
 export function capacityTexts(rows: StudyReport["rows"]): string[] {
-  const all = rows.flatMap(({ capacity }) => capacity ?? []);
+  const all = rows.flatMap(({ policy, capacity }) => (capacity ? { ...capacity, policy } : []));
   return [...groupBy(all, ({ costs }) => costs)].map(([costs, own]) => {
     if (costs === "none") return `CPU time was not measured, because ${own[0].whyNone}.`;
     if (costs === "assumed") return "The CPU costs are assumed, so the nodes' capacity was not measured.";
@@ -45,7 +45,9 @@ export function capacityTexts(rows: StudyReport["rows"]): string[] {
       calibrated: "the study's CPU costs",
     }[costs];
     const busiest = Math.max(...own.map(({ utilisation }) => utilisation ?? 0));
-    return `The busiest node uses ${percent(busiest)} of its CPU, going by ${name} (up to ${percent(own[0].error)} off).`;
+    const { policy } = own.find(({ utilisation }) => utilisation === busiest) ?? own[0];
+    const under = rows.every((row) => row.policy === policy) ? "" : `, under ${policy},`;
+    return `The busiest node${under} uses ${percent(busiest)} of its CPU, going by ${name} (up to ${percent(own[0].error)} off).`;
   });
 }
 

@@ -108,7 +108,7 @@ test("a terminal report sums many scenarios per policy, unless --full is given",
     { ...idle, tally: { ...idle.tally, untested: [skipped] } },
   ];
   const text = report(rows);
-  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +of checks not promised by the policy$/m);
+  expect(text).toMatch(/^8 scenarios +naive +160 .* expected +only those that the policy allows$/m);
   expect(text).toMatch(
     /^9 scenarios +abd +180 .* clean\n--full has the results of each scenario, in 17 rows, of which 1 tested nothing$/m,
   );
