@@ -1,4 +1,5 @@
 import { AbortedError, RunawayError } from "../../engine/kernel/kernel.ts";
+import { warningsOf } from "../../engine/contract/invariant.ts";
 import { NondeterminismError } from "../../engine/kernel/tripwire.ts";
 import { judgeRun, MISMATCH, savedFailureOf } from "../../engine/shrink/failure.ts";
 import { errorPage } from "../../campaign/report/html/index.ts";
@@ -23,6 +24,7 @@ import type { ExplainFlags } from "../routes/explain.ts";
 import { UsageError } from "../usage-error.ts";
 import { withSystem } from "../user-subjects.ts";
 import { describerOf, writeExplainedPage } from "./explained-page.ts";
+import { onlyAWarning } from "./only-a-warning.ts";
 import { beginWork } from "../interrupt.ts";
 
 async function explainPlan(context: CliContext, given: ExplainFlags, word: string): Promise<ExitCode> {
@@ -85,11 +87,14 @@ async function explainPlan(context: CliContext, given: ExplainFlags, word: strin
     work.release();
   }
   if (explanation === null) {
-    const { mismatch } = await judgeRun(registry, plan, { isRepeated: true });
+    const { mismatch, outcome } = await judgeRun(registry, plan, { isRepeated: true, warns: true });
     if (mismatch && mismatch.isOutside !== true) {
       printLines(stdout, [page.style.bad(visible(`NOT DETERMINISTIC: ${mismatch.summary}`))]);
       return EXIT.violation;
     }
+    const warned = outcome === null ? [] : warningsOf(outcome.record).map(({ invariant }) => invariant);
+    if (flags.invariant === undefined && warned.length > 0)
+      throw new UsageError(onlyAWarning(word, "explain", warned));
     const what = flags.invariant === undefined ? "it passes" : `${flags.invariant} holds`;
     const next = `${replayLine(word, flags)} shows the run`;
     throw new UsageError(`${word}: nothing to explain, ${what}; ${next}`);

@@ -9,7 +9,7 @@ import { renderShrunk, shrinkProgressText } from "../../campaign/report/run/shri
 import { renderFailedReplay } from "../../campaign/report/run/replay-report.ts";
 import { visible } from "../../campaign/report/text/visible.ts";
 import { counted } from "../../campaign/report/text/units.ts";
-import { checkSummary } from "../../campaign/trials/built-in-checks.ts";
+import { onlyAWarning } from "./only-a-warning.ts";
 import { reasonOf } from "../../engine/registry/expected-violations.ts";
 import type { Registry } from "../../engine/registry/registry.ts";
 import { planText } from "../../engine/plan/plan-text.ts";
@@ -56,7 +56,7 @@ async function shrinkPlan(context: CliContext, given: ShrinkFlags, word: string)
   switch (shrinking.kind) {
     case "passes":
       if (shrinking.warned !== undefined && shrinking.broken.length === 0)
-        throw new UsageError(onlyAWarning(word, shrinking.warned));
+        throw new UsageError(onlyAWarning(word, "shrink", shrinking.warned));
       throw new UsageError(nothingToShrink(word, flags.invariant, shrinking.broken));
     case "nondeterministic":
       printLines(stdout, [
@@ -185,13 +185,6 @@ function keptPlan(
 function nothingToShrink(word: string, invariant: string | undefined, broken: readonly string[]): string {
   if (broken.length === 0) return `${word}: nothing to shrink, it passes`;
   return `${word}: nothing to shrink, ${invariant ?? "it"} holds; broken: ${broken.join(", ")}`;
-}
-
-function onlyAWarning(word: string, warned: readonly string[]): string[] {
-  const check = warned.find((name) => checkSummary(name) !== undefined);
-  const text = `${word}: nothing to shrink, because the finding is only a warning (${check ?? warned[0]}).`;
-  const advice = `To make it fail the run, add to your .sim.ts file: checks: { "${check}": "fail" }.`;
-  return check === undefined ? [visible(text)] : [visible(text), advice];
 }
 
 export default toAction(shrinkPlan);

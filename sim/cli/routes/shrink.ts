@@ -1,5 +1,5 @@
 import { parseRuns, parseTimeBudget } from "../parse/parse-budget.ts";
-import { choice, EXIT_CODES, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
+import { choice, type FlagsOf, oneArgument, parsed, type Route, text, toggle } from "../route.ts";
 import { full, RUN_USAGE, save, whichFailure, whichRun } from "./parameters.ts";
 
 export const shrink = {
@@ -27,7 +27,11 @@ so run fails until the bug is fixed. Otherwise it is expected to keep failing.`,
   cache-sim shrink my.plan.json --html small.html
   cache-sim shrink my.plan.json --save lost-update --story "Two sets, one lost."
 
-${EXIT_CODES}`,
+EXIT CODES
+  0    the plan was shrunk and saved, whether its failure is expected or not
+  1    the run could not finish or was not deterministic
+  2    bad usage, a bad plan or a plan that passes; or a file was not written
+  130  interrupted by Ctrl-C (143 for SIGTERM)`,
   flags: {
     ...whichRun,
     invariant: whichFailure,

@@ -174,12 +174,17 @@ test('a built-in check can be set to "fail" or "off", and a misspelt name is rej
 
 const alone = systemOf("alone", "");
 
-test("shrink says that a leak is only a warning, and how to make it fail", async () => {
-  const { code, stderr } = await cli(["shrink", "calm", "--system", alone, "--seed", "1"]);
-  expect(code).toBe(2);
-  expect(stderr).toContain("calm: nothing to shrink, because the finding is only a warning (no-leaks).");
-  expect(stderr).toContain('add to your .sim.ts file: checks: { "no-leaks": "fail" }.');
-});
+test.each(["shrink", "explain"])(
+  "%s says that a leak is only a warning, and how to make it fail",
+  async (command) => {
+    const { code, stderr } = await cli([command, "calm", "--system", alone, "--seed", "1"]);
+    expect(code).toBe(2);
+    expect(stderr).toContain(
+      `calm: nothing to ${command}, because the finding is only a warning (no-leaks).`,
+    );
+    expect(stderr).toContain('add to your .sim.ts file: checks: { "no-leaks": "fail" }.');
+  },
+);
 
 test.runIf(isFull)(
   "run reports a leak as a warning and exits 0, and its replay command shows the source line",

@@ -17,7 +17,7 @@ import { visible, visibleAtMost } from "../text/visible.ts";
 import { INDENT, indented, innerPage, wrap, wrapPhrases } from "../text/wrap.ts";
 import { groupHeading } from "./group-text.ts";
 import { runCountOf } from "../../trials/trial-tally.ts";
-import { hiddenKindsText, isOutOfTime, undecidedText } from "./verdict.ts";
+import { hiddenKindsText, isOutOfTime, undecidedText, warningsText } from "./verdict.ts";
 import type { ReplayCommand } from "./failures.ts";
 import type { ReportDetails } from "./report-details.ts";
 
@@ -105,11 +105,8 @@ export function campaignSummary(
   const groups = groupCompared({ news, known, vanished: [] });
   const [newCount, knownCount] = [groups.news.length, groups.known.length];
   const old = knownCount === 0 ? "" : `, ${count(knownCount)} of the baseline`;
-  const warnings = rows.flatMap(({ policy, tally }) =>
-    (tally.warnings ?? []).map(({ name, shape }) => JSON.stringify([policy, name, shape])),
-  );
-  const warningCount = new Set(warnings).size;
-  const others = old + (warningCount === 0 ? "" : `, ${counted(warningCount, "warning")}`);
+  const warnings = warningsText(rows);
+  const others = old + warnings;
   const failed = [
     ...(newCount > 0 ? [counted(newCount, "unexpected problem")] : []),
     ...(keptPlans.length > 0 ? [`${counted(keptPlans.length, "kept plan")} failed`] : []),
@@ -126,7 +123,7 @@ export function campaignSummary(
   const [before, after] = why === null ? ["", ""] : [`PARTIAL, ${why}; `, `. The search was PARTIAL: ${why}`];
   const verdict = `${failed.length > 0 ? notPassed + others + after : before + passed};`;
   const colour =
-    failed.length > 0 ? style.bad : isEmpty || why !== null || warningCount > 0 ? style.notable : style.good;
+    failed.length > 0 ? style.bad : isEmpty || why !== null || warnings !== "" ? style.notable : style.good;
   const lines =
     page.isBrief === true
       ? wrapPhrases([...wrap(verdict, page.width), figures], page.width)

@@ -50,6 +50,14 @@ export function hiddenKindsText(rows: CampaignReport["rows"], isBrief = false): 
   return limits.length === 0 ? "" : `, but ${visible(limits.join(", and "))}`;
 }
 
+/** The part of a verdict that counts the distinct warnings, such as ", 2 warnings". Empty if there are none. */
+export function warningsText(rows: CampaignReport["rows"]): string {
+  const warnings = rows.flatMap(({ policy, tally }) =>
+    (tally.warnings ?? []).map(({ name, shape }) => JSON.stringify([policy, name, shape])),
+  );
+  return warnings.length === 0 ? "" : `, ${counted(new Set(warnings).size, "warning")}`;
+}
+
 /** The campaign's verdict as one plain-text sentence. */
 export function verdictText(document: CampaignDocument, comparison: BaselineComparison): string {
   const { rows, keptPlans, stoppedBy } = document;
@@ -71,7 +79,7 @@ export function verdictText(document: CampaignDocument, comparison: BaselineComp
   const partial = why === null ? "" : ` (partial: ${why})`;
   const droppedCount = comparison.dropped.filter(({ kind }) => kind === "guarantee").length;
   const dropped = droppedCount === 0 ? "" : `, ${counted(droppedCount, "guarantee")} dropped`;
-  return `${verdict}${old}${dropped}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
+  return `${verdict}${old}${dropped}${warningsText(rows)}${partial}; ${counted(runs, "run")}, ${span(virtualUs / 1000)} of virtual time`;
 }
 
 /** The verdict of a comparison with the base commit that ran out of time. Returns null for any other campaign. */

@@ -392,6 +392,17 @@ describe("report output formats", () => {
     expect(documentSchema.safeParse(JSON.parse(textOf(whole))).error).toBeUndefined();
   });
 
+  test("the Markdown verdict counts a warning once, although two rows have it", () => {
+    const warnings = [{ name: "no-races", shape: ["lost"], seedCount: 2, seed: 1, example: "lost" }];
+    const warned = {
+      ...whole,
+      rows: whole.rows.map((row) => ({ ...row, tally: { ...row.tally, warnings } })),
+    };
+    const rows = warned.rows.map((row, at) => ({ ...row, policy: "promising", scenario: `scenario ${at}` }));
+    const document = { ...warned, rows } as CampaignDocument;
+    expect(markdownSummary(document, compareWith(document, null))).toMatch(/^## cache-sim: .*, 1 warning;/);
+  });
+
   test("the Markdown summary of 3000 rows stays below GitHub's 1 MiB limit", () => {
     const rows = Array.from({ length: 3000 }, (_, at) => ({ ...whole.rows[0], scenario: `scenario ${at}` }));
     const large = { ...whole, rows } as CampaignDocument;
