@@ -209,7 +209,7 @@ bounds: ["availability > 95%"]
           style: plainStyle,
         },
       ).join("\n");
-      expect(text).toMatch(
+      expect(text.replaceAll(/\s+/g, " ")).toMatch(
         /The precision of 0\.01% was not reached with 2 seeds: the widest interval, that of .* is within/,
       );
     },

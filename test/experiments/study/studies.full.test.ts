@@ -86,7 +86,7 @@ test("--precision stops a policy comparison once the confidence intervals are na
   expect(wide).toMatchObject({ code: 0 });
   expect(wide.stdout).toContain("All intervals are within 40% of their values after 25 seeds.");
   const narrow = await cli(["explore", "small.yaml", "--seeds", "5", "--precision", "0.1%"], { cwd });
-  expect(narrow.stdout.replaceAll("\n", " ")).toMatch(
+  expect(narrow.stdout.replaceAll(/\s+/g, " ")).toMatch(
     /The precision of 0\.1% was not reached with 5 seeds: the widest interval, that of messages of \w+ \(all\), is within [\d.]+%\. Allow more seeds/,
   );
 });
