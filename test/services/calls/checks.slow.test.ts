@@ -204,7 +204,8 @@ test.runIf(isFull)(
     ]);
     const [warning] = readDocument(file).warnings ?? [];
     expect([code, warning]).toMatchObject([0, { name: "no-leaks", seed: 1 }]);
-    expect(stdout).toMatch(/app leaks intervals of 1000 ms\n.*\n {2}At test\/fixtures\/checks\/app\.mjs:\d+/);
+    expect(stdout.match(/^ {2}At test\/fixtures\/checks\/app\.mjs:\d+/gm)).toHaveLength(1);
+    expect(stdout).toContain("app leaks intervals of 1000 ms\n");
     expect(stdout).toContain(`Call clearInterval on every path.\n  ${warning?.replay}`);
     expect(await cli(warning?.replay.split(" ").slice(2) ?? [])).toMatchObject({
       code: 0,

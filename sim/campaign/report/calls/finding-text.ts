@@ -74,14 +74,18 @@ export function storyLines(
     ];
   const { stepLinesMax, factLinesMax, advice } = SIZES[size];
   const { source, explanation, notes } = story;
-  const isPlaceNamed =
-    searchTitle(name, story) !== null || explanation?.includes(`${source?.file}:${source?.line}`) === true;
+  const place = `${source?.file}:${source?.line}`;
+  // A note that lists the line with its callers replaces the sentence that names only the line.
+  const stack = notes.filter((note) => note.startsWith(`At ${place}`));
+  const isPlaceNamed = searchTitle(name, story) !== null || stack.length > 0 || explanation?.includes(place);
   const cause = causeSentences({ ...story, rule: undefined, source: isPlaceNamed ? null : source });
-  const facts = notes.filter((note) => !isAdvice(note)).map((note) => cutParagraph(note, factLinesMax, page));
+  const facts = notes
+    .filter((note) => !isAdvice(note) && !stack.includes(note))
+    .map((note) => cutParagraph(note, factLinesMax, page));
   let roomLeft = factLinesMax;
   return [
     ...stepLines(story.steps, stepLinesMax, page),
-    ...cause.flatMap((text) => paragraph(text, page)),
+    ...[...cause, ...stack].flatMap((text) => paragraph(text, page)),
     ...facts.filter(({ length }) => (roomLeft -= length) >= 0).flat(),
     ...notes
       .filter((note) => isAdvice(note, advice) && !printed.includes(note))
