@@ -26,7 +26,9 @@ test.each([...trialsOf])(
       const isAccepted = editor(document);
       const parsed = scenarioSchema.safeParse(document);
       const shown = `${path}: ${JSON.stringify(value).slice(0, 60)}`;
-      if (isAccepted !== parsed.success) {
+      // JSON Schema cannot express a sum, so only the loader checks that shares add up.
+      const isWrongSum = parsed.error?.issues.every(({ message }) => message.includes("add up to 100%"));
+      if (isAccepted !== parsed.success && isWrongSum !== true) {
         differences.add(`${shown} only ${isAccepted ? "the editor" : "the reader"} accepts`);
       }
       if (!isAccepted || !parsed.success) continue;

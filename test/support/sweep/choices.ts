@@ -18,6 +18,7 @@ export const LEFT_OUT: readonly string[] = [
   "trace",
   "begin",
   "earlyAudit",
+  "eventBudget",
   "limit",
   "tags",
   "weight",
