@@ -120,11 +120,13 @@ export async function registryFor(
 }
 
 export async function registryOfPlan(
-  { system, policy, invariants, releases, operations }: Plan,
+  { system, policy, invariants, releases, operations, trials }: Plan,
   file: string,
 ): Promise<Registry> {
   const what = isSubjectFile(system) ? "system" : "policy";
   const own = await registryFor([policy], { file, what, invariants, releases: [releases] });
+  // A trial has requests that the system file does not declare, such as a login.
+  if (trials !== undefined) return own;
   // The operations of a built-in system were checked when the plan was read.
   const { workload } = (what === "system" && findSubject(own.systems, policy)?.system) || {};
   const [problem] = workload?.problems?.(operations) ?? [];

@@ -52,7 +52,7 @@ test("the agent skill's commands set up a project, find its bug and verify the f
       .split(" ")
       .slice(2);
     const ended = await spawnCli([...words, ...more], { cwd });
-    expect(ended).toMatchObject({ code });
+    expect(ended.code, `${command}\n${ended.stderr}`).toBe(code);
     return published<Result>(words[0] ?? "", ended.stdout);
   }
 

@@ -173,7 +173,8 @@ function checkClients({ clients, cluster }: Plan): ContentProblem[] {
   });
 }
 
-function checkOperations({ operations, clients, phases, system }: Plan, known: KnownNames): ContentProblem[] {
+function checkOperations(plan: Plan, known: KnownNames): ContentProblem[] {
+  const { operations, clients, phases, system, trials } = plan;
   const clientIds = clients.map(({ id }) => id);
   const clientIdSet = new Set(clientIds);
   const ids = new Map<string, number>();
@@ -194,7 +195,8 @@ function checkOperations({ operations, clients, phases, system }: Plan, known: K
     if (sameId !== null) found.push(at("id", `"${operation.id}" is already operations[${sameId}]`));
     return found;
   });
-  const asked = known.workloads?.get(system)?.problems?.(operations) ?? [];
+  // A trial has requests that the workload does not declare, such as a login.
+  const asked = (trials === undefined && known.workloads?.get(system)?.problems?.(operations)) || [];
   return [
     ...found,
     ...asked.map(({ index, path, ...problem }) => ({ ...problem, path: ["operations", index, ...path] })),

@@ -1,4 +1,5 @@
 /** Sends the requests of race and fault experiments unchanged, as the planned user. It never logs in again after a 401. */
+import { LOG_IN } from "../request-source.ts";
 import type { OpenapiSettings } from "../declarations.ts";
 import type { Client, WorkloadCall } from "../generated-workload.ts";
 import { answerText, isFailure } from "./exchange.ts";
@@ -44,8 +45,9 @@ export function createTrialClient(api: Api, client: Client): (call: WorkloadCall
 
   const anonymous = createSession(api, client);
   return async (call) => {
+    if (call.f === LOG_IN) return logIn(call);
     const route = routes.get(call.f);
-    if (route === undefined) return logIn(call);
+    if (route === undefined) throw new Error(`the machine file has no operation "${call.f}"`);
     const session = sessions.get(call.user ?? 1) ?? anonymous;
     const exchange = await session.sendOnce(route, fieldsOf(call.input), call);
     if (isFailure(exchange)) throw new Error(answerText(exchange));
