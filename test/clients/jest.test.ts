@@ -8,7 +8,7 @@ import { type Files, writeProject } from "../support/project.ts";
 
 const JEST = join(root, "test/clients/node_modules/jest/bin/jest.js");
 
-/** A project with the packed tarball. The dependencies that it does not bundle are linked from this checkout. */
+/** A project with the packed tarball. The dependencies that it does not bundle, and an example's Express, are linked from this checkout. */
 function projectWith(files: Files): string {
   const cwd = writeProject(files);
   const installed = join(cwd, "node_modules/cache-sim");
@@ -18,7 +18,7 @@ function projectWith(files: Files): string {
     encoding: "utf8",
   });
   execFileSync("tar", ["xzf", packed.trim(), "-C", installed, "--strip-components=1"], { cwd });
-  for (const name of ["fast-check", "@rolldown"]) {
+  for (const name of ["fast-check", "@rolldown", "express"]) {
     const link = join(installed, "node_modules", name);
     rmSync(link, { recursive: true, force: true });
     symlinkSync(join(root, "node_modules", name), link);

@@ -117,5 +117,6 @@ test("a recording of socket clients replays, reveals a race between messages, an
     stdout: expect.stringMatching(/UNEXPECTED[^]*#(?:seat:buy|like)/),
   });
   writeFileSync(join(cwd, "server.mjs"), server.replace('process.env.FIXED === "1"', "true"));
-  expect(await search()).toMatchObject({ code: 0 });
+  const fixed = await search();
+  expect(fixed.code, fixed.stdout).toBe(0);
 });
