@@ -112,10 +112,10 @@ test("a recording of socket clients replays, reveals a race between messages, an
   });
   if (!isFull) return;
   const search = () => cli(["run", "races", "--system", "./box.sim.ts", "--workers", "1", "--full"], { cwd });
-  expect(await search()).toMatchObject({
-    code: 1,
-    stdout: expect.stringMatching(/UNEXPECTED[^]*#(?:seat:buy|like)/),
-  });
+  const buggy = await search();
+  expect(buggy.code, buggy.stdout).toBe(1);
+  expect(buggy.stdout).toMatch(/Two SEND \/live#like [^]* likes is 1; without the race it is 2\./);
+  expect(buggy.stdout).toMatch(/Two EMIT \S+#seat:buy [^]* sold is 1; without the race it is 2\./);
   writeFileSync(join(cwd, "server.mjs"), server.replace('process.env.FIXED === "1"', "true"));
   const fixed = await search();
   expect(fixed.code, fixed.stdout).toBe(0);

@@ -19,7 +19,7 @@ export interface InFlight {
 }
 
 /** A request has settled once none of its calls has been active for this long. */
-const QUIET_MS = 10;
+export const QUIET_MS = 10;
 /** Limits the wait, since a call may block forever, such as one that waits for a queue's next job. */
 const QUIET_MS_MAX = 2000;
 /** Limits on waiting out a rate limit, per wait and in total, because auth tokens expire meanwhile. */
@@ -63,7 +63,7 @@ export class Requester {
     answered?: () => void,
   ): Promise<(TrialResponse | undefined)[]> {
     const { site } = this;
-    await this.until(() => open.every((each) => each?.sent.ended !== null));
+    await this.untilAnswered(open);
     answered?.();
     const fromUs = Math.min(site.nowUs(), ...open.map((each) => each?.callUs ?? Infinity));
     const operations = open.map((each) => each?.operation);
@@ -88,6 +88,10 @@ export class Requester {
     this.waitedForLimitsMs += waitMs;
     await this.site.driver.wait(waitMs);
     return true;
+  }
+
+  untilAnswered(open: readonly (InFlight | undefined)[]): Promise<void> {
+    return this.until(() => open.every((each) => each?.sent.ended !== null));
   }
 
   async untilQuiet(operations: readonly (string | undefined)[], fromUs: number): Promise<void> {

@@ -2,7 +2,7 @@
 import type { PlanOperation } from "../../engine/contract/plan.ts";
 import type { HoldPoint } from "../../campaign/trials/trials.ts";
 import { holdKindOf, inSequence, type Order } from "./observation.ts";
-import type { InFlight, Requester } from "./requester.ts";
+import { type InFlight, QUIET_MS, type Requester } from "./requester.ts";
 import type { Site } from "./site.ts";
 
 export interface Trial {
@@ -33,6 +33,24 @@ export const alone = (request: PlanOperation, settleMs = 0): Trial => ({
   settleMs,
 });
 
+/** A pause that a request has reached. */
+interface Pause {
+  readonly request: InFlight;
+  readonly startUs: number;
+  readonly holdMs: number;
+}
+
+/**
+ * Waits for paused work that the response did not wait for, such as the handler of a socket message. The pause has postponed
+ * that work, so the test must end later by the same time. Otherwise its writes would be missing here, and appear in the next test.
+ */
+async function waitForPausedWork(site: Site, { request, startUs, holdMs }: Pause): Promise<void> {
+  const respondedUs = request.sent.ended?.atUs ?? Infinity;
+  if (respondedUs >= startUs + holdMs * 1000) return;
+  const leftMs = (Math.max(respondedUs, startUs) - site.nowUs()) / 1000 + holdMs + QUIET_MS;
+  if (leftMs > 0) await site.driver.wait(Math.ceil(leftMs));
+}
+
 /** @returns the sent requests by index, and `release`, which cancels a pause that was never reached */
 export async function sendInOrder(
   site: Site,
@@ -48,21 +66,26 @@ export async function sendInOrder(
     ));
   let isAsOrdered = true;
   let release: (() => void) | undefined;
-  const hold = ({ operation }: InFlight, { kind, nth, holdMs }: HoldPoint, meanwhile?: () => void): void => {
+  let pause: Pause | undefined;
+  const hold = (request: InFlight, { kind, nth, holdMs }: HoldPoint, meanwhile?: () => void): void => {
+    const { operation } = request;
     let count = 0;
     isAsOrdered = false;
+    const startPause = (): void => {
+      isAsOrdered = true;
+      pause = { request, startUs: site.nowUs(), holdMs };
+      meanwhile?.();
+    };
     const ofWaits = site.calls.listenToWaits((machine, activity, own) => {
       if (activity !== operation || own !== kind || site.roleOf(machine) !== "program" || count++ !== nth)
         return 0;
-      isAsOrdered = true;
-      meanwhile?.();
+      startPause();
       return holdMs;
     });
     const ofCalls = site.calls.listen((call, isAnswer, message) => {
       if (!isAnswer || call.activity !== operation || holdKindOf(call) !== kind || count++ !== nth) return;
-      isAsOrdered = true;
       message?.holdUntil(site.nowUs() + Math.round(holdMs * 1000));
-      meanwhile?.();
+      startPause();
     });
     release = () => {
       ofWaits();
@@ -91,6 +114,8 @@ export async function sendInOrder(
     // If the pause point was not reached, keep waiting: work that the request did not await may reach it after the response.
     if (!isAsOrdered) await requester.untilQuiet([first.operation], first.callUs);
   }
+  await requester.untilAnswered(open);
+  if (pause !== undefined) await waitForPausedWork(site, pause);
   if (followUp !== undefined) {
     await requester.answersTo(open, 0);
     await followUp();

@@ -5,9 +5,11 @@ import type { Plan } from "../../../sim/engine/contract/plan.ts";
 import type { Trials, TrialScenario } from "../../../sim/campaign/trials/trials.ts";
 import type { TrialCatalog } from "../../../sim/services/trials/trial-catalog.ts";
 import type { SentOperation } from "../../../sim/engine/contract/host.ts";
+import { sumOf } from "../../../sim/engine/kernel/collections.ts";
 import { Secrets } from "../../../sim/engine/text/secrets.ts";
 import type { LiveCall } from "../../../sim/services/calls/live-call.ts";
 import type { PendingTimer } from "../../../sim/services/calls/pending-timers.ts";
+import type { WaitListener } from "../../../sim/services/calls/record-calls.ts";
 import { type Effect, netOf, type SystemEffects } from "../../../sim/services/stores/effect.ts";
 import { findPairs } from "../../../sim/services/trials/catalog.ts";
 import { runTrials } from "../../../sim/services/trials/run-trials.ts";
@@ -39,6 +41,8 @@ export interface Handling {
   /** One statement that changes the first row with these values. @returns whether there is one */
   readonly swap: (table: string, where: Row, set: Row) => Promise<boolean>;
   readonly post: (path: string, body: Row) => Promise<void>;
+  /** Waits for a file read, which makes no call and takes no time unless the search pauses it. */
+  readonly readFile: () => Promise<void>;
   /** Work that follows the answer. Its errors are dropped. */
   readonly after: (ms: number, work: () => Promise<unknown>) => void;
   readonly every: Handling["after"];
@@ -81,6 +85,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
   const all: LiveCall[] = [];
   const open = new Set<SentOperation>();
   const listeners = new Set<(call: LiveCall, isAnswer: boolean, message: never) => void>();
+  const waitListeners = new Set<WaitListener>();
   const moment = () => ({ timeUs: nowUs, event: 0, order: ++order });
   const until = (atUs: number) => new Promise<void>((wake) => void timers.push({ atUs, wake }));
   function sleep(ms: number, caller: string): Promise<void> {
@@ -216,6 +221,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
       exchange(id, "out", http(`POST ${path}`, sent), () =>
         store({ machine: "out", table: `POST ${path}`, row: { path, body: sent }, keyFields: [], count: 1 }),
       ),
+    readFile: () => until(nowUs + 1000 * sumOf([...waitListeners], (each) => each("api", id, "file read"))),
     every: function every(ms, work) {
       void sleep(ms, "")
         .then(() => (every(ms, work), work()))
@@ -288,7 +294,7 @@ export function scriptedSite(routes: Routes): ScriptedSite {
     calls: {
       all,
       listen: (listener) => (listeners.add(listener), () => void listeners.delete(listener)),
-      listenToWaits: () => () => {},
+      listenToWaits: (listener) => (waitListeners.add(listener), () => void waitListeners.delete(listener)),
       listenToDisks: () => () => {},
       traceSources() {},
     } satisfies Partial<Site["calls"]> as unknown as Site["calls"],

@@ -115,6 +115,28 @@ test("TrialRunner waits for back-to-back calls that follow the response", async 
   expect((await observe([ADD])).effects).toHaveLength(20);
 });
 
+test.each<[string, Order, number]>([
+  ["a file read", { kind: "overlap", first: 0, at: held("file read", 0) }, 2],
+  ["a file read, with no second request", { kind: "delay", at: held("file read", 0) }, 1],
+  ["a query, for 3 seconds", { kind: "overlap", first: 1, at: { ...held("select a", 0), holdMs: 3000 } }, 2],
+])(
+  "if a request responds while its work is paused at %s, its write belongs to that test and not to the next",
+  async (_, order, writeCount) => {
+    const { observe } = await opened({
+      "POST /a"({ after, read, readFile, insert }) {
+        void readFile()
+          .then(() => read("a"))
+          .then(() => after(20, () => insert("a", {})));
+        // The response does not wait for the work, but it comes late enough for work that is not paused.
+        return new Promise((respond) => after(30, () => Promise.resolve(respond(202))));
+      },
+    });
+    const { effects, isAsOrdered } = await observe([ADD, ADD], { order });
+    const next = await observe([], { settleMs: 5000 });
+    expect([isAsOrdered, effects.length, next.effects]).toEqual([true, writeCount, []]);
+  },
+);
+
 test("writes made by a verification read do not count as effects of the tested requests, but are still undone", async () => {
   const { runner, tables } = await opened();
   const trial = new OpenTrial(runner);
