@@ -47,7 +47,10 @@ test.runIf(isFull)(
     const first = await replayed(...SEED, "--trace", "t.jsonl.gz");
     expect(first).toMatchObject(once);
     expect(first.stdout).not.toContain("identical");
-    expect(await replayed("my.plan.json")).toEqual(first);
+    expect(await replayed("my.plan.json")).toEqual({
+      ...first,
+      stdout: first.stdout.replace(`shrink ${SEED.join(" ")}`, "shrink my.plan.json"),
+    });
     expect(await replayed("t.jsonl.gz")).toMatchObject({
       ...once,
       stdout: expect.stringMatching(/the same/),
