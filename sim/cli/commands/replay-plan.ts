@@ -104,13 +104,11 @@ export async function replayPlan(
   if (flags.diff) return compareTraces(context, source, other ?? source, page);
   if (flags.step) requireTerminal(process);
   const written = looksLikeTrace(source) ? loadedOrThrow(readTrace(source, knownNames)) : null;
-  const {
-    plan: saved,
-    registry,
-    source: scenario,
-  } = written === null
-    ? await loadReplayable(source, flags, process)
-    : await recordedPlan(written.plan, source, flags, process.cwd());
+  const replayable =
+    written === null
+      ? await loadReplayable(source, flags, process)
+      : await recordedPlan(written.plan, source, flags, process.cwd());
+  const { plan: saved, registry, source: scenario } = replayable;
   let plan = saved;
   requireMachine(flags, plan.cluster.machines);
   const interrupt = catchInterrupt(process, context.takeOver);
