@@ -8,7 +8,7 @@ import { cacheSystem } from "../../../sim/cache/cache.ts";
 test("the availability and placement validations agree with the published numbers", async () => {
   const findings = [...(await validateAvailability(cacheSystem)), ...validatePlacement(cacheSystem)];
   expect(findings.filter(({ verdict }) => verdict !== "agrees")).toEqual([]);
-  expect(findings).toHaveLength(9);
+  expect(findings).toHaveLength(12);
 });
 
 test("t-visibility agrees with arithmetic before, while and after a write's messages arrive", async () => {
