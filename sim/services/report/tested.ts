@@ -98,6 +98,12 @@ function listedCounts<Counts extends TrialCounts>({
   return { ...counts, ordersInAll: counts.ordersInAll + Math.max(0, counts.orders - ordersExpected) };
 }
 
+/** A brief list is cut at its end, so it begins with what is particular to this system, such as the limits of its backends. */
+function withParticularKindsFirst(tested: ListedTested): ListedTested {
+  const particular = tested.notLookedFor.filter((kind) => !BUG_KINDS.some(({ name }) => name === kind));
+  return { ...tested, notLookedFor: [...new Set([...particular, ...tested.notLookedFor])] };
+}
+
 /** Replaces the untested kinds of bugs that need random faults with one phrase. JSON reports keep the full list. */
 function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
   const joined = tested.notLookedFor.filter((kind) =>
@@ -117,10 +123,12 @@ function withRandomFaultKindsJoined(tested: ListedTested): ListedTested {
  */
 export function testedLines(rows: readonly CampaignRow[], page: Page = plainPage): string[] {
   const hasOnlySearches = rows.every(({ scenario }) => isTrialScenario(scenario));
-  const tested = listedTested(rows).map((each) => ({
-    ...(hasOnlySearches ? withRandomFaultKindsJoined(each) : each),
-    ...neverWorkedIn(each, rows),
-  }));
+  const tested = listedTested(rows)
+    .map((each) => (page.isBrief === true ? withParticularKindsFirst(each) : each))
+    .map((each) => ({
+      ...(hasOnlySearches ? withRandomFaultKindsJoined(each) : each),
+      ...neverWorkedIn(each, rows),
+    }));
   // If time ran out before any run finished, the searches may still have results, so report their progress instead.
   return tested.length === 0
     ? trialLines(rows, page)

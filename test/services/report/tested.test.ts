@@ -49,6 +49,14 @@ test("the default summary says why scale-out bugs were not looked for", () => {
   );
 });
 
+test("the default summary keeps a backend's limit when it cuts the list of what was not looked for", () => {
+  const row = rowOf([], []);
+  Object.assign(row.tally.tested, { hiddenKinds: ["bugs in job queues"] });
+  expect(testedLines([row], { ...plainPage, width: 80, isBrief: true }).at(-2)).toMatch(
+    /^Not looked for: bugs in job queues, created records that vanish, .* and \d+ more$/,
+  );
+});
+
 test('the summary\'s "Never sent" line names all ten unsent write routes, and only counts the unsent read', () => {
   const writes = Array.from({ length: 10 }, (_, at) => `POST /${at}`);
   expect(testedLines([rowOf([], [], ["GET /a", ...writes])])).toContain(
