@@ -83,8 +83,9 @@ costly_files() {
     awk 'NR <= 10; { sum += $1 } END { printf "%6d s  all %d files\n", sum, NR }'
 }
 
-# Installs every package of the lock file, builds, and writes the declarations.
-step_build() { npm run -s prepare; }
+# Installs every package of the lock file, builds, and writes the declarations. `.ci/release` sets IS_BUILT, because its other
+# steps are using the build.
+step_build() { [ "${IS_BUILT-}" = 1 ] || npm run -s prepare; }
 
 # Installs the packages of a folder, unless they are those of its lock file.
 install_packages() {
