@@ -29,8 +29,11 @@ test("ending early changes no history and no violation in the shipped scenarios"
   const registry = { systems, invariants: knownInvariants };
   const covered = new Set<string>();
   for (const name of sampled(scenarioNames, 12)) {
+    const scenario = loadedScenario(name);
+    // A foreign disk comes from an earlier cluster with a write-ahead log, which the naive policy cannot run.
+    const policy = scenario.faults.some(({ kind }) => kind === "foreign-disk") ? "abd" : "naive";
     for (const seed of seeds(amount(1, 5))) {
-      const plan = planOf(registry, { scenario: loadedScenario(name), policy: "naive" }, seed);
+      const plan = planOf(registry, { scenario, policy }, seed);
       covered.add(
         await compare(registry, { ...withFixedPhases(plan), invariants: ["linearizable", "regular"] }),
       );
