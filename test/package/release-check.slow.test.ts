@@ -67,7 +67,7 @@ test("a second release check reruns only the failed batch, and reports its earli
   expect(code).toBe(0);
   expect(ran).toContain("full/1.test.ts");
   expect(ran).toHaveLength(6);
-  expect(stdout).toContain("tests-2 failed in an earlier call");
+  expect(stdout).toContain("tests-4 failed in an earlier call");
 });
 
 test.each([
@@ -77,7 +77,7 @@ test.each([
 ])("the release check fails if %s", async (_name, mishap) => {
   const { code, stdout } = await repository().release(mishap);
   expect(code).toBe(1);
-  expect(stdout).toContain("tests-2 did not pass");
+  expect(stdout).toContain("tests-4 did not pass");
   expect(stdout).not.toContain("can be released");
 });
 
