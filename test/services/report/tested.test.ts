@@ -4,6 +4,7 @@ import { plainPage } from "../../../sim/campaign/report/text/page.ts";
 import { testedLines } from "../../../sim/services/report/tested.ts";
 import type { CampaignRow } from "../../../sim/campaign/search/ledger.ts";
 import { TESTED_LISTS } from "../../../sim/engine/contract/tested.ts";
+import { defined } from "../../support/defined.ts";
 
 const OPERATIONS = ["GET /a", "POST /b", "PUT /c"];
 
@@ -51,7 +52,7 @@ test("the default summary says why scale-out bugs were not looked for", () => {
 
 test("the default summary keeps a backend's limit when it cuts the list of what was not looked for", () => {
   const row = rowOf([], []);
-  Object.assign(row.tally.tested, { hiddenKinds: ["bugs in job queues"] });
+  Object.assign(defined(row.tally.tested), { hiddenKinds: ["bugs in job queues"] });
   expect(testedLines([row], { ...plainPage, width: 80, isBrief: true }).at(-2)).toMatch(
     /^Not looked for: bugs in job queues, created records that vanish, .* and \d+ more$/,
   );
