@@ -85,7 +85,7 @@ export interface KernelOptions {
   /** Detects when all work that an event started has settled. Default: when no promise job is left. */
   readonly quiescence?: Quiescence | undefined;
   /**
-   * Called with the virtual time whenever the run yields to the event loop. If it returns true, the run ends
+   * Called with the virtual time after every few thousand events. If it returns true, the run ends
    * with an AbortedError.
    */
   readonly isAborted?: ((nowUs: number) => boolean) | undefined;
@@ -127,6 +127,7 @@ class EventLoop extends EventQueue implements Kernel {
   private isRunning = false;
   /** The number of the next event before which the limits are checked. */
   private nextCheck = 1;
+  private nextAbortCheck = EVENTS_PER_YIELD;
   private runaway: RunawayError | null = null;
 
   constructor(options: KernelOptions) {
@@ -204,16 +205,22 @@ class EventLoop extends EventQueue implements Kernel {
         }
       };
 
+      const endIfAborted = (): boolean => {
+        this.nextAbortCheck = this.eventCount + EVENTS_PER_YIELD;
+        if (this.options.isAborted?.(this.nowUs) !== true) return false;
+        this.isRunning = false;
+        reject(new AbortedError("the run was stopped"));
+        return true;
+      };
+
       const resume = () => {
-        if (this.options.isAborted?.(this.nowUs) === true) {
-          this.isRunning = false;
-          reject(new AbortedError("the run was stopped"));
-          return;
-        }
+        if (endIfAborted()) return;
         this.tripwire.engage();
         step();
       };
 
+      // A run that advances in many short calls reaches no yield in any of them.
+      if (this.eventCount >= this.nextAbortCheck && endIfAborted()) return;
       this.isRunning = true;
       this.tripwire.engage();
       // Wait before the first event too, because work done before the run may have left promise jobs pending.

@@ -4,11 +4,11 @@
  */
 import { membersAtFirst } from "../contract/members.ts";
 import type { Plan } from "../contract/plan.ts";
-import type { System } from "../contract/system.ts";
 import { createDraw } from "../kernel/draw.ts";
 import { WALL_START_MS } from "../world/clocks/machine-clock.ts";
 import { type DiskImage, takeImage } from "../world/disks/disk-image.ts";
 import { drive } from "./driver.ts";
+import type { RunOptions } from "./run-options.ts";
 import { runUntil } from "./run-until.ts";
 import { buildSimulation } from "./simulation.ts";
 
@@ -27,18 +27,24 @@ export interface ForeignDisk {
   readonly image: DiskImage;
 }
 
-export async function makeForeignDisks(plan: Plan, system: System): Promise<ForeignDisk[]> {
+type Options = Pick<RunOptions, "system" | "isAborted">;
+
+export async function makeForeignDisks(plan: Plan, options: Options): Promise<ForeignDisk[]> {
   const disks: ForeignDisk[] = [];
   const wanted = plan.faults.flatMap((fault) => (fault.kind === "foreign-disk" ? fault.resizes : []));
-  for (const resizes of new Set(wanted)) disks.push(...(await runEarlierCluster(plan, system, resizes)));
+  for (const resizes of new Set(wanted)) disks.push(...(await runEarlierCluster(plan, options, resizes)));
   return disks;
 }
 
-async function runEarlierCluster(plan: Plan, system: System, resizes: number): Promise<ForeignDisk[]> {
+async function runEarlierCluster(
+  plan: Plan,
+  { system, isAborted }: Options,
+  resizes: number,
+): Promise<ForeignDisk[]> {
   const { machines } = plan.cluster;
   const members = membersAtFirst(plan);
   const wallStartMs = (system.wallStartMs ?? WALL_START_MS) - LIMIT_MS;
-  const options = { system: { ...system, wallStartMs }, invariants: [] };
+  const options = { system: { ...system, wallStartMs }, invariants: [], isAborted };
   const simulation = buildSimulation(earlierPlan(plan, resizes), options);
   const { kernel, world, nodes, clients } = simulation;
 

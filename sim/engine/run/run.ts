@@ -32,7 +32,7 @@ export async function run(given: Plan, options: RunOptions, driver?: RunDriver):
   const fitted = { ...options, system };
 
   return inIsolation(plan, system, async () => {
-    const foreignDisks = await makeForeignDisks(plan, system);
+    const foreignDisks = await makeForeignDisks(plan, fitted);
     const simulation = buildSimulation(plan, fitted);
     for (const { machine, resizes, image } of foreignDisks)
       simulation.world.disk(machine).keepForeign(resizes, image);

@@ -30,6 +30,16 @@ describe("the kernel", () => {
     expect(kernel.nowUs).toBe(100);
   });
 
+  test("stops an aborted run that advances in many short steps", async () => {
+    const kernel = testKernel(1_000_000, () => true);
+    for (let dueUs = 1; dueUs <= 20_000; dueUs++) kernel.schedule(dueUs, 0, 1, cause, () => {});
+    async function advance(): Promise<void> {
+      for (let untilUs = 1000; untilUs <= 20_000; untilUs += 1000) await kernel.run(untilUs);
+    }
+    await expect(advance()).rejects.toThrow(AbortedError);
+    expect(kernel.eventCount).toBe(9000);
+  });
+
   test("keeps nondeterminism detection on while an event calls inspect", async () => {
     const tripwire = createTripwire(() => null);
     const release = vi.spyOn(tripwire, "release");
