@@ -1,5 +1,5 @@
 /** Tests a cache through each entry point. A failure must also render, and reproduce in the way that its output suggests. */
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { expect } from "vitest";
@@ -171,7 +171,10 @@ async function throughExplore(trial: Trial): Promise<Result> {
     "--out",
     folder,
   );
-  if (result.verdict !== "failed") return result;
+  // Only the full report says which guarantees a policy has kept.
+  const report = join(folder, "table.md");
+  if (result.verdict !== "failed")
+    return { ...result, output: result.output + (existsSync(report) ? readFileSync(report, "utf8") : "") };
   expect(readdirSync(folder)).toEqual(expect.arrayContaining(["table.csv", "table.json"]));
   for (const file of ["table.md", "table.html"])
     expect(readFileSync(join(folder, file), "utf8"), file).toMatch(trial.cache.symptom);

@@ -96,7 +96,7 @@ export function testCells(cells: readonly Cell[]): void {
       const { verdict, output } = await resultOf(repaired(cache));
       if (isExcludedFromStudy(cell)) {
         expect(output).toMatch(/does\s+not\s+support\s+lock\s+and\s+release,/);
-        expect(output).toMatch(/^ {2}linearizable,[^:]+:\s+kept$/m);
+        expect(output).toMatch(/\| linearizable,[^|]+\| kept +\|/);
         expect(output).not.toContain("cache-sim replay");
       } else expect(verdict, output).toBe("passed");
     });
