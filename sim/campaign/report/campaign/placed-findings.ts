@@ -124,7 +124,8 @@ export function placedFindings(
   ];
 }
 
-const LINE_OF_SCRIPT = /(?<=\.[cm]?[jt]sx?):([1-9]\d*)/g;
+/** The colon comes first, so that the extension is looked for only at colons. */
+const LINE_OF_SCRIPT = /:(?<=\.[cm]?[jt]sx?:)([1-9]\d*)/g;
 /** How far back from a line number to search for the start of its path. */
 const PATH_LENGTH_MAX = 250;
 
