@@ -103,6 +103,8 @@ export default defineConfig({
   },
   test: {
     pool: "threads",
+    // Keeps the transformed test files for the next run, each under the hash of its text.
+    experimental: { fsModuleCache: !isFull },
     globalSetup: ["test/support/build-first.ts"],
     // Vitest does not see the imports of built code, so in watch mode a changed source reruns all selected tests.
     forceRerunTriggers: [...configDefaults.forceRerunTriggers, "**/{src,sim,scenarios}/**/*.ts"],

@@ -3,7 +3,7 @@ import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
-import { expect, onTestFinished } from "vitest";
+import { expect, onTestFinished, type TestContext } from "vitest";
 import { hasManySeeds } from "./depth.ts";
 import { DISPLAY_VARIABLES, type Ended, LIMIT_MS, runWarm } from "./warm-cli/client.ts";
 
@@ -82,10 +82,10 @@ export function execute(command: string, args: readonly string[], options: CliOp
   });
 }
 
-/** Creates an empty folder that is removed after the test. */
-export function emptyFolder(): string {
+/** Creates an empty folder that is removed after the test. A concurrent test must pass its context. */
+export function emptyFolder(context: Pick<TestContext, "onTestFinished"> = { onTestFinished }): string {
   const folder = mkdtempSync(join(tmpdir(), "cache-sim-e2e-"));
-  onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
+  context.onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
   return folder;
 }
 

@@ -16,22 +16,23 @@ const MISTAKES: Record<string, (folder: string) => void> = {
   },
 };
 
-test.each(Object.entries(MISTAKES))(
+// Each case waits a second for the node's next attempt.
+test.concurrent.for(Object.entries(MISTAKES))(
   "a running node reports and rewrites a log that was %s",
-  async (_, mistake) => {
-    const journal = join(emptyFolder(), "node");
+  async ([, mistake], context) => {
+    const journal = join(emptyFolder(context), "node");
     const { cache, leave } = await startNode({ journal, policy: "quorum" }, ignore, ignore);
     await cache.set("before", 1);
     let events = "";
     cache.subscribe((event) => void (events += JSON.stringify(event)), { type: "cache.disk." });
     mistake(journal);
-    await expect.poll(() => events).toContain("cache.disk.writable");
+    await context.expect.poll(() => events).toContain("cache.disk.writable");
     expect(events).toContain("while the node was running");
-    await expect.poll(() => existsSync(join(journal, "policy"))).toBe(true);
+    await context.expect.poll(() => existsSync(join(journal, "policy"))).toBe(true);
     await cache.set("after", 2);
     await leave();
     const next = await startNode({ journal }, ignore, ignore);
-    onTestFinished(() => next.leave());
+    context.onTestFinished(() => next.leave());
     expect([await next.cache.get("before"), await next.cache.get("after")]).toEqual([1, 2]);
   },
 );

@@ -6,6 +6,7 @@ import { follow } from "../../../sim/services/init/project/commands.ts";
 import { commandsIn, UNKNOWN } from "../../../sim/services/init/project/shell.ts";
 import { readBash } from "../../../sim/services/workloads/recorded/formats/curl/bash.ts";
 import { Transcript } from "../../../sim/services/workloads/recorded/formats/curl/transcript.ts";
+import { defined } from "../../support/defined.ts";
 import { projectOf } from "../../support/user-project.ts";
 
 const PRELUDE = `A=one; TWO='a  b'; EMPTY=; N=7; FILE=dist/app.min.js; set -- x 'y z'`;
@@ -34,13 +35,15 @@ const SCRIPTS = [
   'set --; curl "$@"',
 ];
 
-/** In bash, `curl` is a function that only prints its arguments. */
-function argumentsInBash(script: string): string[] {
+/** In bash, `curl` is a function that only prints its arguments. One process runs all scripts, each in a subshell. */
+function argumentsInBash(scripts: readonly string[]): string[][] {
   const print = `curl() { for each; do printf '%s\\0' "$each"; done; }`;
   const options = { cwd: tmpdir(), env: { PATH: process.env["PATH"] }, encoding: "utf8" } as const;
-  return execFileSync("bash", ["--norc", "-c", `${print}; ${script}`], options)
-    .split("\0")
-    .slice(0, -1);
+  const all = `set -e; ${print}; for script; do (set --; eval "$script"); printf '\\1'; done`;
+  return execFileSync("bash", ["--norc", "-c", all, "bash", ...scripts], options)
+    .split("\x01")
+    .slice(0, -1)
+    .map((printed) => printed.split("\0").slice(0, -1));
 }
 
 const argumentsInInit = (script: string): readonly string[] | undefined =>
@@ -54,16 +57,18 @@ function argumentsInCurlReader(script: string): readonly string[] | undefined {
   return found;
 }
 
+const IN_BASH = argumentsInBash(SCRIPTS.map((line) => `${PRELUDE}; ${line}`));
+
 test.each(SCRIPTS)("init and the curl reader find the same arguments as bash in: %s", (line) => {
   const script = `${PRELUDE}; ${line}`;
-  const expected = argumentsInBash(script);
+  const expected = defined(IN_BASH[SCRIPTS.indexOf(line)]);
   expect(argumentsInInit(script)).toEqual(expected);
   expect(argumentsInCurlReader(script)).toEqual(expected);
 });
 
 describe("shell script values that are unknown until run time", () => {
   test("an unset variable is empty for init, and a placeholder for the curl reader", () => {
-    expect(argumentsInInit('curl "$UNSET"')).toEqual(argumentsInBash('curl "$UNSET"'));
+    expect([argumentsInInit('curl "$UNSET"')]).toEqual(argumentsInBash(['curl "$UNSET"']));
     expect(argumentsInCurlReader('curl "$UNSET"')).toEqual([expect.stringMatching(/^\d{15}$/)]);
   });
 
