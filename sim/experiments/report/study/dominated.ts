@@ -31,10 +31,10 @@ export function dominatedTexts(report: StudyReport, conducts: readonly Conduct[]
 
   const all = dominancesOf(report);
   const outright = pairsOf(all, lossOf).filter((pair) => pair.loss === "" && isEverywhere(pair));
+  const dominators = groupBy(outright, ({ worse }) => worse[0]);
   const isOutright = ({ better, worse }: Dominance): boolean =>
-    outright.some((pair) => pair.better.includes(better) && pair.worse.includes(worse));
-  const isOut = (policy: string): boolean => outright.some(({ worse }) => worse.includes(policy));
-  const others = all.filter(({ better, worse }) => !isOut(better) && !isOut(worse));
+    dominators.get(worse)?.some((pair) => pair.better.includes(better)) ?? false;
+  const others = all.filter(({ better, worse }) => !dominators.has(better) && !dominators.has(worse));
 
   const sentences = [all.filter(isOutright), others]
     .flatMap((part) => merged(pairsOf(withoutFollowing(part, lossOf), lossOf)))
@@ -60,10 +60,11 @@ function beatenText({ better, worse, loss }: Outperformance, by: string, where: 
 
 /** Removes redundant pairs: "B beats C" is omitted if some policy A dominates B and also beats C. */
 function withoutFollowing(dominances: readonly Dominance[], lossOf: LossOf): Dominance[] {
+  const byLoser = groupBy(dominances, ({ condition, worse }) => JSON.stringify([condition, worse]));
   return dominances.filter(({ better, worse, condition }) => {
-    const same = dominances.filter((each) => each.condition === condition);
-    const best = same.filter((each) => each.worse === better && lossOf(each) === "");
-    return !best.some((each) => same.some((other) => other.better === each.better && other.worse === worse));
+    const winsOver = (policy: string): Dominance[] => byLoser.get(JSON.stringify([condition, policy])) ?? [];
+    const winners = new Set(winsOver(worse).map((each) => each.better));
+    return !winsOver(better).some((each) => winners.has(each.better) && lossOf(each) === "");
   });
 }
 
