@@ -1,10 +1,9 @@
-import { execFileSync } from "node:child_process";
-import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { stepsOf } from "../support/doc-page.ts";
+import { linksOf, markdownIn, proseOf } from "../support/markdown-links.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const decisions = readdirSync(join(root, "docs/decisions"))
@@ -25,16 +24,6 @@ describe("decision records", () => {
   });
 });
 
-const markdownIn = (folder: string): string[] =>
-  readdirSync(join(root, folder), { withFileTypes: true }).flatMap((entry) => {
-    const path = join(folder, entry.name);
-    if (!entry.isDirectory()) return path.endsWith(".md") ? [path] : [];
-    return /^(?:\.|node_modules$|dist$)/.test(entry.name) ? [] : markdownIn(path);
-  });
-
-const proseOf = (page: string): string =>
-  readFileSync(join(root, page), "utf8").replaceAll(/^(`{3,})[\s\S]*?^\1$/gm, "");
-
 /** As GitHub names the headings of a page, for links to them. */
 function anchorsOf(page: string): Set<string> {
   const names = [...proseOf(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = ""]) =>
@@ -44,17 +33,6 @@ function anchorsOf(page: string): Set<string> {
       .replaceAll(/\s/g, "-"),
   );
   return new Set(names);
-}
-
-/** The relative links of a page, with their targets as paths from the root. */
-function linksOf(page: string): { page: string; target: string; heading: string | undefined }[] {
-  return [...proseOf(page).matchAll(/\]\(([^)\s]+)[^)]*\)/g)]
-    .map((link) => link[1] as string)
-    .filter((link) => !/^[a-z]+:/.test(link))
-    .map((link) => {
-      const [file = "", heading] = link.split("#");
-      return { page, target: file === "" ? page : join(dirname(page), file), heading };
-    });
 }
 
 test("all Markdown links point to existing files and headings", () => {
@@ -69,27 +47,6 @@ test("all Markdown links point to existing files and headings", () => {
       return !known.has(heading);
     });
   expect(dangling).toEqual([]);
-});
-
-test("the npm package contains every file that its README and manual link to", () => {
-  // In a copy without scripts, so that packing builds nothing while other tests run.
-  const copy = mkdtempSync(join(tmpdir(), "packed-"));
-  onTestFinished(() => rmSync(copy, { recursive: true }));
-  const { name, version, files } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  writeFileSync(join(copy, "package.json"), JSON.stringify({ name, version, files }));
-  const links = ["README.md", ...markdownIn("docs")].flatMap(linksOf);
-  for (const path of new Set(links.flatMap(({ page, target }) => [page, target]))) {
-    cpSync(join(root, path), join(copy, path), { recursive: true });
-  }
-  const [packed] = JSON.parse(
-    execFileSync("npm", ["pack", "--dry-run", "--json"], { cwd: copy, encoding: "utf8" }),
-  );
-  const paths = (packed.files as { path: string }[]).map(({ path }) => path);
-  function isPacked(target: string): boolean {
-    const folder = join(target, "/");
-    return paths.includes(target) || paths.some((path) => path.startsWith(folder));
-  }
-  expect(links.filter(({ target }) => !isPacked(target))).toEqual([]);
 });
 
 test("the code in test-runners.md is copied from tested examples", () => {
