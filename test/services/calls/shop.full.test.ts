@@ -48,7 +48,7 @@ describe.each(SHOP_INVARIANTS)("%s", (invariant) => {
       const explained = await cli(["explain", plan, "--invariant", invariant, "--runs", "1", "--full"]);
       for (const { stdout } of [shrunk, explained])
         expect(stdout.split("Also seen")[0]).toMatch(repairedLines(invariant));
-      expect(explained.stdout).not.toContain("had received a message about it");
+      expect(explained.stdout).not.toMatch(/, (?:after|without)\s+reaching\s/);
     },
   );
 });
