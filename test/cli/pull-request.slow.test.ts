@@ -45,11 +45,12 @@ test("a pull request fails only for a bug it introduces, located at its line in 
   expect((await cli(run.split(" "), { cwd })).code).toBe(1);
 
   const outputs = ["github", "sarif", "markdown", "junit"].flatMap((name) => ["--output", `${name}=${name}`]);
-  const merge = ["merge", "all.json", "--base", base, "--time-budget", "300ms", ...outputs];
+  // The comparison ends once it is decided. A short budget would leave it undecided on a busy computer.
+  const merge = ["merge", "all.json", "--base", base, "--time-budget", "10m", ...outputs];
   const { code, stdout } = await cli(merge, { cwd });
   expect({ code, stdout }).toEqual({
     code: 1,
-    stdout: expect.stringContaining("against 0 of 8 on the base"),
+    stdout: expect.stringContaining("against 0 of 40 on the base"),
   });
   expect(read("github").trimEnd().split("\n")).toEqual([
     expect.stringMatching(/^::error file=apps\/my shop\/src\/server\.mjs,line=5,.*'items'.*GET api\/cart/),
